@@ -4,7 +4,7 @@ import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/// Counts answers during a measurement. Owned by the loop of the [ClientChannels].
+/// Counts responses during a measurement. Owned by the loop of the [ClientChannels].
 public final class AnswerCounter {
   private static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -48,7 +48,7 @@ public final class AnswerCounter {
     return nanos;
   }
 
-  /// All answers, also those of the warm-up.
+  /// All responses, also those of the warm-up.
   public long answers() {
     return answers;
   }

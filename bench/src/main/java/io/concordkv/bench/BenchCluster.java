@@ -319,7 +319,7 @@ public final class BenchCluster implements MeasuredCluster {
     }
   }
 
-  /// Returns when every node has answered a linearizable read.
+  /// Returns when every node has responded to a linearizable read.
   public void awaitHealthy() {
     awaitServing(0, nodes);
   }

@@ -87,7 +87,7 @@ public enum ClientWorkload {
   }
 
   /// Writes every key and looks whether requests are answered as they should be, since the loads do
-  /// not look at answers.
+  /// not look at responses.
   static void prepare(ClientChannels channels, String prefix) {
     var kv = KVGrpc.newBlockingStub((Channel) channels.get(0));
     for (int number = 0; number < KEYS; ) {

@@ -203,7 +203,7 @@ final class FirstMinute {
     }
   }
 
-  /// Sends this many puts and returns the nanoseconds until the last answer.
+  /// Sends this many puts and returns the nanoseconds until the last response.
   private static long put(BenchCluster cluster, int count, int clients) {
     try (var channels = cluster.connect(clients)) {
       var tally = new AnswerCounter();

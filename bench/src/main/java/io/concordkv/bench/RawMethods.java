@@ -12,7 +12,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.function.Consumer;
 
-/// gRPC methods with pre-encoded requests and undecoded answers, so that the measurement excludes
+/// gRPC methods with pre-encoded requests and undecoded responses, so that the measurement excludes
 /// the cost of encoding and decoding in the client.
 public final class RawMethods {
   private static final byte[] UNREAD = {};

@@ -73,7 +73,7 @@ final class SmallStores implements AutoCloseable {
             }));
   }
 
-  /// Returns when each store has answered a linearizable read with its `keys` keys.
+  /// Returns when each store has responded to a linearizable read with its `keys` keys.
   void awaitAll(int keys) {
     forEach(number -> {
       long found = countKeys(number);

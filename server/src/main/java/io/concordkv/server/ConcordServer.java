@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Shut down in this order: [#drain()], stop the node, which completes all pending requests,
 /// [#close()], close the environment of the node, and close the loop last, because it sends the
-/// answers.
+/// responses.
 public final class ConcordServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConcordServer.class);
 
@@ -266,8 +266,9 @@ public final class ConcordServer implements AutoCloseable {
     }
   }
 
-  /// Call after the node has stopped. Waits a bounded time until all answers are sent, then cancels
-  /// the calls that are still open. The event loop must still run, so that those calls learn of it.
+  /// Call after the node has stopped. Waits a bounded time until all responses are sent, then
+  /// cancels the calls that are still open. The event loop must still run, so that those calls
+  /// learn of it.
   @Override
   public void close() {
     config.auth().external().values().forEach(ExternalLogins::close);

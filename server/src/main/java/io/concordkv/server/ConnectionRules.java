@@ -10,7 +10,7 @@ import java.time.Duration;
 /// @param shortestPing minimum interval between pings of a client; a client that pings more often
 ///   is disconnected
 /// @param pingInterval silence of the client after which the server sends a ping; 0: never
-/// @param pingTimeout time that the client has to answer a ping; 0: the server sends no pings
+/// @param pingTimeout time that the client has to respond to a ping; 0: the server sends no pings
 public record ConnectionRules(
     int maxStreams, Duration shortestPing, Duration pingInterval, Duration pingTimeout) {
   public static final ConnectionRules DEFAULT =

@@ -91,7 +91,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   /// @param refusePort makes the handlers with which the listen address of a keyspace refuses all
   ///   others
   /// @param defaults the handlers of the default keyspace
-  /// @param unknownMethods answers calls of methods that no service has
+  /// @param unknownMethods responds to calls of methods that no service has
   /// @param create makes the handlers of a keyspace
   /// @param refuse makes handlers that fail every call
   KeyspaceRoutes(

@@ -43,7 +43,7 @@ final class OnePort {
   /// that the port needs TLS.
   private static final byte[] NEEDS_TLS = {21, 3, 1, 0, 2, 2, 10};
 
-  /// As a server in Go answers it.
+  /// As a server in Go responds to it.
   private static final byte[] NEEDS_HTTPS =
       "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"
           .getBytes(StandardCharsets.US_ASCII);
@@ -118,7 +118,7 @@ final class OnePort {
           secure(context, tls);
           return;
         }
-        // The client gets the answer of HTTP to an invalid request.
+        // The client gets the response of HTTP to an invalid request.
         RefusedConnections.report(context.channel(), TlsFailure.UNEXPECTED_TLS);
       }
       int known = Math.min(in.readableBytes(), HTTP_2.length);
@@ -167,7 +167,7 @@ final class OnePort {
       var _ = context.close();
     }
 
-    /// Answers a client that does not use TLS on a port that needs it.
+    /// Responds to a client that does not use TLS on a port that needs it.
     private static void refuse(ChannelHandlerContext context, ByteBuf in, byte[] answer) {
       in.skipBytes(in.readableBytes());
       RefusedConnections.report(context.channel(), TlsFailure.MISSING_TLS);

@@ -213,7 +213,7 @@ final class IncompleteRequestsIT {
         sockets.add(socket);
         socket.getOutputStream().write(head);
         sendBody(socket, 10 * MEBIBYTE);
-        // The answer to this request shows that the server has read the body.
+        // The response to this request shows that the server has read the body.
         putOnAnotherConnection();
         if (socket.getInputStream().available() > 0) {
           answer = new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);

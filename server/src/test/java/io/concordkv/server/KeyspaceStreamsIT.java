@@ -49,7 +49,7 @@ final class KeyspaceStreamsIT {
   private List<LiveServer> servers = List.of();
   private ManagedChannel channel;
 
-  /// The first answer and the end of a stream.
+  /// The first response and the end of a stream.
   private static final class Answers<A> implements StreamObserver<A> {
     private final CompletableFuture<A> first = new CompletableFuture<>();
     private final CompletableFuture<Status> end = new CompletableFuture<>();

@@ -29,7 +29,7 @@ final class PendingWriteIT {
   private static final TransactionId TRANSACTION = new TransactionId(9, 1, 1);
 
   /// The transaction may have committed already, and other keyspaces may show its writes. So the
-  /// answer "unchanged" would let a client see half of it.
+  /// response "unchanged" would let a client see half of it.
   @Test
   void the_check_of_an_earlier_read_waits_for_the_outcome(@TempDir Path directory) {
     try (var server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config)) {

@@ -47,7 +47,7 @@ record ShardedComparison(
     return "k" + gen.below(3) + tag + gen.below(6);
   }
 
-  /// Fails unless all stores give the same answer.
+  /// Fails unless all stores give the same response.
   private <A> A same(Function<KVGrpc.KVBlockingStub, A> call) {
     var answers = stores.stream().map(call).toList();
     assertThat(answers).allSatisfy(answer -> assertThat(answer).isEqualTo(answers.getFirst()));

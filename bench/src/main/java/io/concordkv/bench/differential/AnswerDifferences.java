@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The differences by method and kind of answer, with the first examples of each.
+/// The differences by method and kind of response, with the first examples of each.
 final class AnswerDifferences {
   private static final int EXAMPLES = 3;
 

@@ -16,7 +16,7 @@ record ApiMethod(MethodDescriptor descriptor, int weight) {
   private static final int USUAL = 4;
 
   /// Methods that are called more or less often than [#USUAL]. Those with 0 have an effect outside
-  /// the compared server process, block until another call, or answer with a file.
+  /// the compared server process, block until another call, or respond with a file.
   private static final Map<String, Integer> WEIGHTS =
       Map.ofEntries(
           Map.entry("Range", 60),

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/// What a server answered, without the values that differ between any two servers.
+/// What a server responded, without the values that differ between any two servers.
 ///
 /// @param kind `ok` or the code of the error
 /// @param revision of the header; 0 if there is none
@@ -41,7 +41,7 @@ record ComparedAnswer(String kind, String text, long revision) {
         status.getCode().toString(), String.valueOf(status.getDescription()), 0);
   }
 
-  /// The parts of a streamed range are one answer.
+  /// The parts of a streamed range are one response.
   static ComparedAnswer of(GeneratedRequest request, List<DynamicMessage> messages) {
     var whole = DynamicMessage.newBuilder(request.method().descriptor().getOutputType());
     messages.forEach(whole::mergeFrom);

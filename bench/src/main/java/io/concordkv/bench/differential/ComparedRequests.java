@@ -63,7 +63,7 @@ final class ComparedRequests {
   private DynamicMessage message(Descriptor type, int depth) {
     var message = DynamicMessage.newBuilder(type);
     for (var union : type.getOneofs()) {
-      // The other requests of a watch stream have no answer of their own.
+      // The other requests of a watch stream have no response of their own.
       var field = type.getName().equals("WatchRequest") ? union.getField(0) : of(union.getFields());
       if (depth < MAX_DEPTH && (depth == 0 || chance(0.97))) {
         message.setField(field, value(field, depth));

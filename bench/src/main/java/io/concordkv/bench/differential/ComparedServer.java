@@ -65,7 +65,7 @@ final class ComparedServer implements AutoCloseable {
               "--listen-peer-urls=http://127.0.0.1:" + peer,
               "--initial-advertise-peer-urls=http://127.0.0.1:" + peer,
               "--initial-cluster=default=http://127.0.0.1:" + peer,
-              // Saves time; the answers are the same.
+              // Saves time; the responses are the same.
               "--bcrypt-cost=4");
       var process = new ChildProcess(command, directory.resolve("log"));
       try {
@@ -96,7 +96,7 @@ final class ComparedServer implements AutoCloseable {
     }
   }
 
-  /// Reads a stream up to its end. Of a watch or a keep-alive, reads the first answer only.
+  /// Reads a stream up to its end. Of a watch or a keep-alive, reads the first response only.
   ComparedAnswer ask(GeneratedRequest request) {
     var method = request.method().descriptor();
     var call =

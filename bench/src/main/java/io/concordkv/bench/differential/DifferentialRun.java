@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 /// 2. After a part of the requests, users and roles are created and authentication is enabled.
 /// 3. After [#ROUND] requests, both start again with empty data and the next seed.
 ///
-/// Exits with 1 if an answer differs.
+/// Exits with 1 if a response differs.
 public final class DifferentialRun {
   private static final int ROUND = 1000;
 
@@ -49,11 +49,11 @@ public final class DifferentialRun {
   /// The end of a range that has all keys from its first one on.
   private static final ByteString ALL_FOLLOWING = ByteString.copyFrom(new byte[1]);
 
-  /// The answers of etcd when it has lowered its version.
+  /// The responses of etcd when it has lowered its version.
   private static final Pattern LOWERED =
       Pattern.compile("[vV]ersion: \"3\\.6|downgrade job in progress");
 
-  /// Whether to print all requests with the answers of etcd.
+  /// Whether to print all requests with the responses of etcd.
   private static final boolean TRACE = System.getenv("TRACE") != null;
 
   private final Path etcd;

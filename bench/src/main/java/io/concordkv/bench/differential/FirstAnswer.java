@@ -8,7 +8,7 @@ import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 
-/// A stream in both directions of which only the first answer counts.
+/// A stream in both directions of which only the first response counts.
 final class FirstAnswer implements AutoCloseable {
   private final BlockingClientCall<byte[], byte[]> call;
 

@@ -1,4 +1,4 @@
-/// Sends the same generated requests to a real etcd and to ConcordKV, and compares the answers.
+/// Sends the same generated requests to a real etcd and to ConcordKV, and compares the responses.
 @NullMarked
 package io.concordkv.bench.differential;
 

@@ -9,7 +9,7 @@ import java.util.List;
 
 /// The state of a store after its process was killed immediately after many writes without a sync.
 ///
-/// @param openMillis time until it was open and had answered a read; NaN if it failed to open
+/// @param openMillis time until it was open and had responded to a read; NaN if it failed to open
 /// @param share fraction of the pairs that survived
 record KilledStore(double openMillis, double share) {
   private static final String WRITTEN = "written";

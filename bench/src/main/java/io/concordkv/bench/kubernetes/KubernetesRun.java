@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
-/// The phases of the benchmark on one server. A failed call or a wrong answer ends them.
+/// The phases of the benchmark on one server. A failed call or a wrong response ends them.
 final class KubernetesRun {
   private static final int RATE = BenchVariables.number("RATE", 1100);
   private static final int QUIET_RATE = 22;
@@ -115,7 +115,7 @@ final class KubernetesRun {
                 CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build());
   }
 
-  /// Kills the server, and measures its start up to the first answer.
+  /// Kills the server, and measures its start up to the first response.
   void restart() {
     cluster.crash();
     cluster.awaitHealthy();
@@ -158,7 +158,7 @@ final class KubernetesRun {
       phase(name, work);
     }
     watches.forEach(each -> each.updatesUpTo(pods.get(0)));
-    // The last answers may be on their way.
+    // The last responses may be on their way.
     BenchCluster.pause(300);
     if (rate == RATE) {
       var updates = activity.updates.getIntervalHistogram();

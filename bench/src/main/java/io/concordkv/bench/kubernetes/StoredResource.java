@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /// The objects of one kind, such as pods. A value follows from its number and version, so each
-/// answer can be checked. It begins with the time of its write.
+/// response can be checked. It begins with the time of its write.
 final class StoredResource {
   /// Values are windows of this, and compress to about a half.
   private static final ByteString CONTENT = content();

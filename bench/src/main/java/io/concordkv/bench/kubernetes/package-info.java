@@ -1,4 +1,4 @@
-/// The requests of a Kubernetes API server, with checks of their answers.
+/// The requests of a Kubernetes API server, with checks of their responses.
 @NullMarked
 package io.concordkv.bench.kubernetes;
 

@@ -75,7 +75,7 @@ final class MeasuredStore implements AutoCloseable {
     return channels;
   }
 
-  /// Calls a method of the first node and drops its answers undecoded.
+  /// Calls a method of the first node and drops its responses undecoded.
   void call(MethodDescriptor<?, ?> method, byte[] request) {
     var answers =
         ClientCalls.blockingServerStreamingCall(

@@ -7,7 +7,7 @@ import io.concordkv.member.print.ShownText;
 import java.util.List;
 import picocli.CommandLine.Parameters;
 
-/// A command with words as arguments, whose answer has no table.
+/// A command with words as arguments, whose response has no table.
 abstract class AccessCommand extends ClientCommand {
   @Parameters(arity = "0..*", hidden = true)
   List<String> arguments = List.of();

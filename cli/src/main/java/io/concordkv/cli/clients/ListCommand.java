@@ -95,7 +95,7 @@ abstract class ListCommand extends ClientCommand {
         : "%dh%02dm".formatted(seconds / 3600, seconds / 60 % 60);
   }
 
-  /// Fails after the output if members did not answer.
+  /// Fails after the output if members did not respond.
   final void requireAll(List<SilentMember> silent) {
     out().flush();
     if (!silent.isEmpty()) {

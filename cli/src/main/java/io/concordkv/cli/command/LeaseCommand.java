@@ -78,7 +78,7 @@ final class LeaseCommand {
 
   @Command(name = "keep-alive", description = "Renew a lease periodically")
   static final class KeepAlive extends LeaseAction {
-    /// Pause before the next attempt if no member answered a renewal.
+    /// Pause before the next attempt if no member responded to a renewal.
     private static final Duration RETRY = Duration.ofMillis(200);
 
     @Option(names = "--once", description = "renew the lease once and exit")

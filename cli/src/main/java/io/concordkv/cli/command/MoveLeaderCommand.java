@@ -45,7 +45,7 @@ final class MoveLeaderCommand extends ClientCommand {
   }
 
   /// Queries all members concurrently and returns the first leader, so a silent member causes no
-  /// delay. Fails if no member is the leader and at least one did not answer.
+  /// delay. Fails if no member is the leader and at least one did not respond.
   private static CompletableFuture<Optional<Leader>> leader(MaintenanceClient maintenance) {
     var leader = new CompletableFuture<Optional<Leader>>();
     var answers =

@@ -7,7 +7,7 @@ import io.concordkv.member.print.ShownText;
 /// Reads passwords from the user without showing them.
 @FunctionalInterface
 public interface PasswordInput {
-  /// Asks one question and returns the answer, which may be empty.
+  /// Asks one question and returns the response, which may be empty.
   String ask(String question);
 
   /// Reads one line that scripts pass. A person at a prompt is asked for it.

@@ -53,7 +53,7 @@ final class StatusCommand extends ClientCommand {
     }
   }
 
-  /// Asks all endpoints at the same time, and reports those without an answer.
+  /// Asks all endpoints at the same time, and reports those without a response.
   private Map<Endpoint, StatusResponse> ask(ClientOptions wanted) throws InterruptedException {
     var client = session().client(wanted);
     var questions = new LinkedHashMap<Endpoint, CompletableFuture<StatusResponse>>();
@@ -76,7 +76,7 @@ final class StatusCommand extends ClientCommand {
     return answers;
   }
 
-  /// A row for each member. One that has answered is not asked again, since the address that it
+  /// A row for each member. One that has responded is not asked again, since the address that it
   /// advertises may be unreachable from here.
   private List<MemberOverview.Row> overview(
       ClientOptions given, Map<Endpoint, StatusResponse> answered) throws InterruptedException {

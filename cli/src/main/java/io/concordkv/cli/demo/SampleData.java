@@ -30,7 +30,7 @@ public final class SampleData {
 
   private SampleData() {}
 
-  /// @throws ClientException if the cluster refuses a call or does not answer
+  /// @throws ClientException if the cluster refuses a call or does not respond
   public static void write(List<Endpoint> members) {
     var options = ClientOptions.of(members).withDialTimeout(PATIENCE).withCallTimeout(PATIENCE);
     try (var client = ConcordClient.open(options);

@@ -61,7 +61,7 @@ public final class EngineCommand implements Runnable {
     return CommandRunner.literal(line);
   }
 
-  /// Removes the inherited options about clusters and their answers, which these commands do not
+  /// Removes the inherited options about clusters and their responses, which these commands do not
   /// use.
   public static void forgetCluster(CommandLine line) {
     var spec = line.getCommandSpec();

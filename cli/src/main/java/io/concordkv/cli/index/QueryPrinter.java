@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Prints the answers of `concord index` as lines, as a table, as CSV, or as their message.
+/// Prints the responses of `concord index` as lines, as a table, as CSV, or as their message.
 final class QueryPrinter {
   private static final MathContext TABLE_DIGITS = new MathContext(6);
 

@@ -95,7 +95,7 @@ record PlacementPrinter(ResultOutput out, OutputFormat format) {
         .raw("WantedCopies", shard.getWantedCopies());
   }
 
-  /// Empty if the member that answered runs an older release, which does not count.
+  /// Empty if the member that responded runs an older release, which does not count.
   static String copies(int present, int wanted) {
     return wanted == 0 ? "" : present + " of " + wanted;
   }

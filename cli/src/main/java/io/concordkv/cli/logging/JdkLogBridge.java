@@ -41,8 +41,8 @@ final class JdkLogBridge {
         .startsWith("org.apache.lucene.internal.vectorization");
   }
 
-  /// gRPC warns with a stack trace of each unsent answer of a cancelled call. Any client could fill
-  /// the log with them.
+  /// gRPC warns with a stack trace of each unsent response of a cancelled call. Any client could
+  /// fill the log with them.
   static boolean isCancellation(LogRecord record) {
     var thrown = record.getThrown();
     return thrown != null

@@ -70,7 +70,7 @@ public final class EndpointCommand {
       return new HealthPrinter(out(), session().err(), format());
     }
 
-    /// Reports the endpoints without an answer.
+    /// Reports the endpoints without a response.
     ///
     /// @param what name of the missing data
     void tellFailures(List<? extends EndpointReply<?>> replies, String what) {

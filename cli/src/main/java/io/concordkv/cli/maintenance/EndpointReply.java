@@ -9,9 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The answer of one endpoint, or its failure.
+/// The response of one endpoint, or its failure.
 ///
-/// @param nanos time until the answer or the failure
+/// @param nanos time until the response or the failure
 record EndpointReply<A>(
     Endpoint endpoint, @Nullable A answer, @Nullable ClientException failure, long nanos) {
   /// Asks all endpoints at the same time. The result has their order.
@@ -47,7 +47,7 @@ record EndpointReply<A>(
     }
   }
 
-  /// The answer of a reply without a failure.
+  /// The response of a reply without a failure.
   A value() {
     return Objects.requireNonNull(answer);
   }

@@ -48,7 +48,7 @@ final class ChangeStream implements AutoCloseable {
     return next;
   }
 
-  /// Asks the source to confirm that no changes are missing. The answer is a batch.
+  /// Asks the source to confirm that no changes are missing. The response is a batch.
   void requestProgress() {
     stream.requestProgress();
   }

@@ -47,7 +47,7 @@ record MigrationState(
 
   /// Returns the state before the first page.
   ///
-  /// @param header a recent answer of the source
+  /// @param header a recent response of the source
   static MigrationState first(ResponseHeader header, KeySpan span) {
     long revision = header.getRevision();
     return new MigrationState(

@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// A client that waits while its cluster restarts. A call that fails for a temporary reason is
-/// repeated for at most [#GIVE_UP]. Before the first answer of the cluster, it fails immediately,
+/// repeated for at most [#GIVE_UP]. Before the first response of the cluster, it fails immediately,
 /// because the address may be wrong.
 final class PatientClient implements AutoCloseable {
   private static final Duration GIVE_UP = Duration.ofMinutes(10);

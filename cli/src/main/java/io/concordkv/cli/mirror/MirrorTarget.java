@@ -91,7 +91,7 @@ final class MirrorTarget {
     pendingBytes = 0;
   }
 
-  /// Asks the destination for an answer. It needs no permission.
+  /// Asks the destination for a response. It needs no permission.
   void probe() {
     var _ = client.kv().txn(TxnRequest.getDefaultInstance());
   }

@@ -4,9 +4,9 @@ import com.google.protobuf.Message;
 import io.concordkv.member.print.JsonText;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 
-/// Prints answers whose JSON form is the message itself.
+/// Prints responses whose JSON form is the message itself.
 public record AnswerPrinter(ResultOutput out, OutputFormat format, boolean hex) {
-  /// Prints an answer that has only a header.
+  /// Prints a response that has only a header.
   public void changed(Message answer, ResponseHeader header, String simple) {
     print(answer, () -> out.line(simple), () -> fields(header));
   }

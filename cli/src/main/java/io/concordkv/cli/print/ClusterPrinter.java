@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Prints answers about members.
+/// Prints responses about members.
 public record ClusterPrinter(ResultOutput out, OutputFormat format, boolean hex) {
   public void members(MemberListResponse answer) {
     switch (format) {

@@ -14,7 +14,7 @@ import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;
 
-/// Prints answers about keys and values.
+/// Prints responses about keys and values.
 ///
 /// @param valuesOnly omit the keys in the simple format
 public record KvPrinter(

@@ -10,7 +10,7 @@ import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import java.util.stream.Collectors;
 
-/// Prints answers about leases. Unlike all others, their JSON has the header fields at the top
+/// Prints responses about leases. Unlike all others, their JSON has the header fields at the top
 /// level.
 public record LeasePrinter(ResultOutput out, OutputFormat format) {
   public void granted(LeaseGrantResponse answer) {

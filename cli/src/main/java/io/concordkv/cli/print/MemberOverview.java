@@ -19,7 +19,7 @@ public final class MemberOverview {
   /// A member.
   ///
   /// @param endpoint empty: it has never started
-  /// @param status null: it did not answer
+  /// @param status null: it did not respond
   public record Row(String name, String endpoint, @Nullable StatusResponse status) {}
 
   private MemberOverview() {}

@@ -13,7 +13,7 @@ import io.concordkv.proto.v1.ReplaceMembersResponse;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Prints answers about changes of the members.
+/// Prints responses about changes of the members.
 public record MemberPrinter(ResultOutput out, OutputFormat format) {
   public void added(MemberAddResponse answer) {
     var member = answer.getMember();

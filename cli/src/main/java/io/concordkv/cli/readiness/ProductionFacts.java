@@ -11,7 +11,7 @@ import java.util.List;
 interface ProductionFacts {
   DiagnoseResponse diagnosis();
 
-  /// All members. The report of each one that has answered includes its settings.
+  /// All members. The report of each one that has responded includes its settings.
   List<MemberDescription> members();
 
   List<ShardDescription> shards();

@@ -52,7 +52,7 @@ abstract class OfSeries extends ClientCommand {
     return session().client(options().client(session()).withKeyspace("default"));
   }
 
-  /// Prints an answer as JSON or protobuf if the user wants that, and otherwise `simple`.
+  /// Prints a response as JSON or protobuf if the user wants that, and otherwise `simple`.
   void print(Message answer, String simple) {
     switch (wantsCsv() ? OutputFormat.SIMPLE : format()) {
       case JSON -> out().foreignLine(json(answer));

@@ -61,7 +61,7 @@ abstract class ReplicatorCommand extends ShadowClientCommand {
     }
   }
 
-  /// Fails unless the endpoints that answer are those of one cluster. Returns its header.
+  /// Fails unless the endpoints that respond are those of one cluster. Returns its header.
   static ResponseHeader identify(EtcdCluster etcd) throws InterruptedException {
     ResponseHeader header;
     try {

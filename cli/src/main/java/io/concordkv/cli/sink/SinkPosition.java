@@ -111,7 +111,7 @@ final class SinkPosition {
     }
   }
 
-  /// False if a compaction hides the answer.
+  /// False if a compaction hides the response.
   private boolean lacks(SinkPosition earlier) {
     var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
     if (kv.range(read.build()).getHeader().getRevision() < earlier.revision) {

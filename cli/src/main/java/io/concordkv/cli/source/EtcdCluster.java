@@ -89,7 +89,7 @@ public final class EtcdCluster implements AutoCloseable {
         options.withEndpoints(List.of(currentMember().endpoint)), maxBytes);
   }
 
-  /// The states of the members that answer.
+  /// The states of the members that response.
   public Map<Endpoint, StatusResponse> statuses() throws InterruptedException {
     var found = new ConcurrentHashMap<Endpoint, StatusResponse>();
     ConcurrentCalls.forEach(

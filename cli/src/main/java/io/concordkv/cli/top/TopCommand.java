@@ -66,7 +66,7 @@ public final class TopCommand extends ClientCommand {
     }
   }
 
-  /// Keeps the last reading on the screen while no member answers.
+  /// Keeps the last reading on the screen while no member responds.
   private static void follow(TopScreen screen, InspectionClient client, TopReading first)
       throws InterruptedException, IOException {
     var last = first;

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
-/// The answers for one screen.
+/// The responses for one screen.
 ///
 /// @param metrics empty for another keyspace than the default one, as are `events`
 record TopReading(

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 ///    [MemberSearch] finds a member before anything is sent.
 /// 2. If a member refuses the call because of its role, or because it knows no leader, it has not
 ///    executed it. The search continues.
-/// 3. If a read has no answer after a while, a new search finds a second member, which gets the
-///    read, too, but only once. The first answer counts. Without credit in the `HedgeBudget`, the
+/// 3. If a read has no response after a while, a new search finds a second member, which gets the
+///    read, too, but only once. The first response counts. Without credit in the `HedgeBudget`, the
 ///    first member must also miss its health check.
 /// 4. If the member of a [KeyedWrite] misses its health check while another one passes it, the
 ///    write is told to send a second request.
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 /// Invariant: a write is handed to a live connection once. It is sent again only if the [CallTrace]
 /// shows that this did not happen, or if GOAWAY or the member reported that it was not executed.
 final class CallAttempt<Q, A> {
-  /// Time without an answer before the next member is checked.
+  /// Time without a response before the next member is checked.
   static final long PATIENCE_MILLIS = 100;
 
   /// The same for a member that already has this request: the call may just take long.
@@ -176,7 +176,7 @@ final class CallAttempt<Q, A> {
       if (done.isDone()) {
         return;
       }
-      // A member that already has the request may answer checks but never the request.
+      // A member that already has the request may respond to checks but never the request.
       var last = new LinkedHashSet<>(failed.keySet());
       last.addAll(underWay.keySet());
       candidates = new ArrayList<>(members);

@@ -338,7 +338,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return login;
   }
 
-  /// Sends a read. Several members may get it, until one answers or the timeout passes.
+  /// Sends a read. Several members may get it, until one responds or the timeout passes.
   <Q, A> CompletableFuture<A> read(MethodDescriptor<Q, A> method, Q request) {
     return call(method, request, CallKind.READ, this);
   }
@@ -348,13 +348,13 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return call(method, request, CallKind.LOCAL_READ, this);
   }
 
-  /// Sends a call that needs no leader, and waits for its answer.
+  /// Sends a call that needs no leader, and waits for its response.
   <Q, A> A leaderless(MethodDescriptor<Q, A> method, Q request, boolean repeatable) {
     return await(
         call(method, request, repeatable ? CallKind.LOCAL_READ : CallKind.LOCAL_WRITE, this));
   }
 
-  /// Sends a read or a write, and waits for its answer.
+  /// Sends a read or a write, and waits for its response.
   <Q, A> A blocking(MethodDescriptor<Q, A> method, Q request, boolean repeatable) {
     return repeatable ? awaitRead(method, request) : awaitWrite(method, request);
   }
@@ -452,7 +452,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return target;
   }
 
-  /// Waits for an answer, and throws the failure of the call. An interrupt ends the wait; then it
+  /// Waits for a response, and throws the failure of the call. An interrupt ends the wait; then it
   /// is unknown whether the call is executed.
   static <A> A await(CompletableFuture<A> future) {
     try {

@@ -84,7 +84,7 @@ public abstract sealed class ClientException extends RuntimeException {
       return new Rejected(code, getMessage() + ": " + advice, endpoint, cause, connectionLost);
     }
 
-    /// Whether no member answered: the connection failed, and the message is that of the network.
+    /// Whether no member responded: the connection failed, and the message is that of the network.
     /// The call is safe to retry.
     public boolean isConnectionLost() {
       return connectionLost;

@@ -56,7 +56,7 @@ public final class ClusterClient {
   }
 
   /// As [#add], for a member that votes but stores no data. A server without support for witnesses
-  /// adds a full member: check the role in the answer.
+  /// adds a full member: check the role in the response.
   public MemberAddResponse addWitness(List<String> peerUrls) {
     var request = MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsWitness(true).build();
     return calls.awaitWrite(ClusterGrpc.getMemberAddMethod(), request);

@@ -63,7 +63,7 @@ public record Endpoint(String host, int port, String text) {
 
   /// Whether connections use TLS.
   ///
-  /// @param preferred the answer for an endpoint without a scheme
+  /// @param preferred the response for an endpoint without a scheme
   boolean secure(boolean preferred) {
     return switch (scheme(text)) {
       case "https", "unixs" -> true;

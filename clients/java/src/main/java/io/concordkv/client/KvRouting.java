@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param key the application's idempotency key for writes; null: each write gets a generated one
 record KvRouting(CallRouter calls, @Nullable String key) {
-  /// Nesting limit of messages in an answer. It suffices for 256 nested transactions, the maximum
+  /// Nesting limit of messages in a response. It suffices for 256 nested transactions, the maximum
   /// of a server. The default is 100.
   private static final int MAX_DEPTH = 1_000;
 
@@ -70,7 +70,7 @@ record KvRouting(CallRouter calls, @Nullable String key) {
         return pairs;
       }
     } catch (ClientException.Rejected refused) {
-      // The answer to the first call shows that the keyspace is sharded.
+      // The response to the first call shows that the keyspace is sharded.
       if (!calls.shards().sharded() && !refused.errorName().equals("KEYSPACE_IS_SHARDED")) {
         throw refused.errorName().equals("TOO_MANY_OPERATIONS")
             ? refused.withAdvice("read at most 128 keys at once, or raise --max-txn-ops")
@@ -117,7 +117,7 @@ record KvRouting(CallRouter calls, @Nullable String key) {
                           ScanMethods.forPage(KVGrpc.getRangeMethod(), page, history::set), page)),
               history::get,
               range);
-      // The first answer shows whether the keyspace is sharded.
+      // The first response shows whether the keyspace is sharded.
       if (!calls.shards().sharded()) {
         return scan;
       }

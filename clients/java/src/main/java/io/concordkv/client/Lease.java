@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// The owner of a lock may rely on [#alive] only while the cluster keeps the lease. So the lease
 /// ends here when its time to live has passed since the last successful request was sent. The
 /// cluster counts from a later time, the arrival of the request. A failed renewal changes nothing:
-/// others follow until the deadline. Only the answer `lease not found` ends a lease earlier.
+/// others follow until the deadline. Only the response `lease not found` ends a lease earlier.
 public final class Lease implements AutoCloseable {
   /// Number of renewals in the time to live, if all succeed.
   private static final int RENEWALS = 3;
@@ -65,7 +65,7 @@ public final class Lease implements AutoCloseable {
   private @Nullable Future<?> timer;
   private @Nullable Throwable failure;
 
-  /// @param sentNanos [System#nanoTime] before the request that `ttlSeconds` answers was sent
+  /// @param sentNanos [System#nanoTime] before the request that `ttlSeconds` responses was sent
   Lease(LeaseClient client, Environment env, long id, long ttlSeconds, long sentNanos) {
     this.client = client;
     this.env = env;
@@ -179,7 +179,7 @@ public final class Lease implements AutoCloseable {
 
   private synchronized void renewed(long sentNanos, LeaseKeepAliveResponse answer) {
     long deadline = sentNanos + Duration.ofSeconds(answer.getTTL()).toNanos();
-    // An answer after the deadline is too late: the owner may already know that the lease is lost.
+    // A response after the deadline is too late: the owner may already know that the lease is lost.
     if (alive() && deadline - deadlineNanos > 0) {
       deadlineNanos = deadline;
       renewalNanos = sentNanos + ttlNanos / RENEWALS;

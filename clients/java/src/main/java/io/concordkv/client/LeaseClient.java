@@ -34,7 +34,7 @@ public final class LeaseClient {
   }
 
   /// Grants a lease and renews it until it is closed. Its id is random, so the request is repeated
-  /// after a lost answer: the cluster grants one lease.
+  /// after a lost response: the cluster grants one lease.
   ///
   /// @param timeToLive rounded up to seconds; the cluster may grant more
   public Lease open(Duration timeToLive) {
@@ -60,7 +60,7 @@ public final class LeaseClient {
       if (!e.errorName().equals("LEASE_EXISTS")) {
         throw e;
       }
-      // An earlier attempt was executed, and the answer with its time to live was lost.
+      // An earlier attempt was executed, and the response with its time to live was lost.
       granted = 0;
     }
     if (System.nanoTime() - sentNanos > Duration.ofSeconds(granted).toNanos() / 3) {

@@ -98,7 +98,7 @@ public final class MaintenanceClient {
     return change(AlarmRequest.AlarmAction.ACTIVATE, alarm);
   }
 
-  /// Removes one alarm. The answer has it only if it was active.
+  /// Removes one alarm. The response has it only if it was active.
   public AlarmResponse disarm(AlarmMember alarm) {
     return change(AlarmRequest.AlarmAction.DEACTIVATE, alarm);
   }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The connection to one endpoint, and the known state of its member.
 final class MemberConnection {
-  /// Time after an answer in which a member gets requests without a check.
+  /// Time after a response in which a member gets requests without a check.
   private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /// Time for which all quiet watches rely on one check.
@@ -102,13 +102,13 @@ final class MemberConnection {
 
   /// The result of a check.
   sealed interface Health {
-    /// The member answers and knows a leader.
+    /// The member responds and knows a leader.
     record Serving() implements Health {}
 
-    /// The member answers and knows no leader.
+    /// The member responds and knows no leader.
     record Leaderless(Status status) implements Health {}
 
-    /// The member is connected, but did not answer within the dial timeout.
+    /// The member is connected, but did not respond within the dial timeout.
     record Silent(Status status) implements Health {}
 
     /// No connection could be opened, or the server must not get the calls of this client.
@@ -216,7 +216,7 @@ final class MemberConnection {
         && channel.getState(false) == ConnectivityState.READY;
   }
 
-  /// Call it after each answer of a member that can serve.
+  /// Call it after each response of a member that can serve.
   void served() {
     servedNanos = System.nanoTime();
   }

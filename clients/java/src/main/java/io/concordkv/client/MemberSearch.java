@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Finds a member that can serve a call, without sending the call.
 ///
-/// Members are checked in order. The next check starts when one fails or has no answer within the
+/// Members are checked in order. The next check starts when one fails or has no response within the
 /// patience. The first success wins. A member without a leader is checked again after a pause,
 /// because an election may be in progress; an unreachable one is not.
 final class MemberSearch {
@@ -43,7 +43,7 @@ final class MemberSearch {
   }
 
   /// @param candidates at least one, the preferred one first
-  /// @param patienceMillis time without an answer after which the next member is checked, too
+  /// @param patienceMillis time without a response after which the next member is checked, too
   MemberSearch(
       CallRouter calls,
       List<MemberConnection> candidates,

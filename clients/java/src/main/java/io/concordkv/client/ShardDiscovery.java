@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 /// Leads the calls of a client to the shards of its keyspace.
 ///
 /// 1. A client begins without knowledge. Its calls go to any member, which finds the shard itself.
-///    If the keyspace is sharded, the answers have the header [#MEMBER]. Only a burst waits for
+///    If the keyspace is sharded, the responses have the header [#MEMBER]. Only a burst waits for
 ///    step 2.
 /// 2. Then the client reads the shards once. From then on, a call about the keys of one shard goes
 ///    to the leader of this shard ([ShardRoute]).
@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads and commits of the service `Store` start at a leader, too ([#leaderOfLast]). All other
 /// calls move to a random member after step 1.
 final class ShardDiscovery {
-  /// The id of the member that answers. Only sharded keyspaces send it.
+  /// The id of the member that responds. Only sharded keyspaces send it.
   static final Metadata.Key<String> MEMBER =
       Metadata.Key.of("concord-member", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -115,7 +115,7 @@ final class ShardDiscovery {
     this.calls = calls;
   }
 
-  /// Whether the keyspace of the client is sharded. False until the first answer.
+  /// Whether the keyspace of the client is sharded. False until the first response.
   boolean sharded() {
     return !ids.isEmpty();
   }
@@ -155,7 +155,7 @@ final class ShardDiscovery {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /// Notes the member that answers at `endpoint`.
+  /// Notes the member that responds at `endpoint`.
   ClientInterceptor observing(Endpoint endpoint) {
     return new ClientInterceptor() {
       @Override

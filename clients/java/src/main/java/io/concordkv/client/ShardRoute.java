@@ -155,7 +155,7 @@ final class ShardRoute {
   /// not executed, and any member serves it.
   ///
   /// @param sender has the time limit of the call
-  /// @param headers returns the header of an answer
+  /// @param headers returns the header of a response
   <Q, A> CompletableFuture<A> send(
       CallRouter sender,
       MethodDescriptor<Q, A> method,

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Routes and resends the calls of the service `Store`.
 final class StoreClient implements RawStoreCalls {
-  /// The time after which a commit without an answer is no longer sent again. Members remember an
+  /// The time after which a commit without a response is no longer sent again. Members remember an
   /// idempotency key for 15 minutes.
   static final Duration RESEND_LIMIT = Duration.ofMinutes(2);
 
@@ -66,11 +66,11 @@ final class StoreClient implements RawStoreCalls {
             StoreGrpc.getReadMethod(), request, calls.shards().leaderOfLast(first, calls)));
   }
 
-  /// Commits writes to several keyspaces. Without an answer, the client sends the commit again for
+  /// Commits writes to several keyspaces. Without a response, the client sends the commit again for
   /// up to 2 minutes: requests with one idempotency key take effect once.
   ///
   /// @param request without a key, it gets a new one
-  /// @throws ClientException.OutcomeUnknown if there is still no answer
+  /// @throws ClientException.OutcomeUnknown if there is still no response
   @Override
   public CommitResponse commit(CommitRequest request) {
     return commit(request, request.getRank().getNode());

@@ -46,14 +46,14 @@ final class WatchSession {
   private final WatchHistory history;
   private @Nullable Stream stream;
 
-  /// Whether the first answer of the stream has arrived.
+  /// Whether the first response of the stream has arrived.
   private boolean greeted;
 
   private boolean closed;
   private volatile boolean paused;
   volatile @Nullable ClientException interruption;
 
-  /// As `interruption`, but also while the member has no leader. It ends with its first answer.
+  /// As `interruption`, but also while the member has no leader. It ends with its first response.
   volatile @Nullable ClientException withoutLeader;
 
   /// Members with a role that excludes watches, such as learners.
@@ -192,7 +192,7 @@ final class WatchSession {
     }
   }
 
-  /// Asks a member whose answer does not fit the history for its latest state.
+  /// Asks a member whose response does not fit the history for its latest state.
   private void compare(MemberConnection member) {
     disconnect("the member may have another history");
     withoutLeader = calls.rejected(Status.UNAVAILABLE, "the member lags, or has another history");

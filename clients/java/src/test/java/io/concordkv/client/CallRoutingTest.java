@@ -285,7 +285,7 @@ final class CallRoutingTest {
         var calls =
             new CallRouter(ClientOptions.of(relay.endpoint(), spare.endpoint()), unchanged -> {})) {
       var kv = new KvClient(calls);
-      // On a busy machine, the second member could otherwise answer first.
+      // On a busy machine, the second member could otherwise respond first.
       spare.freeze();
       kv.put("k", "1");
       spare.thaw();

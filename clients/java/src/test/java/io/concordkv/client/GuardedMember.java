@@ -126,7 +126,7 @@ final class GuardedMember extends KVGrpc.KVImplBase implements ServerInterceptor
     }
   }
 
-  /// Answers each watch with one event, or cancels it as etcd does.
+  /// Responds to each watch with one event, or cancels it as etcd does.
   private final class Watch extends WatchGrpc.WatchImplBase {
     @Override
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> observer) {

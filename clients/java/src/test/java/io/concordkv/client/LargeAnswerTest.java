@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/// Answers that exceed the default limits of the libraries.
+/// Responses that exceed the default limits of the libraries.
 final class LargeAnswerTest {
   private static final int DEPTH = 256;
   private static final int HEADER_BYTES = 1 << 20;

@@ -47,7 +47,7 @@ final class LeaseTest {
     final CountDownLatch asked = new CountDownLatch(1);
     volatile Mode mode = Mode.RENEW;
 
-    /// Answer to grants; null: success.
+    /// Response to grants; null: success.
     volatile @Nullable Status refusal;
 
     /// Arrival time of the last successfully answered request.
@@ -183,7 +183,7 @@ final class LeaseTest {
     }
   }
 
-  /// The first member executes the grant, but its answer is lost.
+  /// The first member executes the grant, but its response is lost.
   @Test
   void a_grant_is_repeated_after_a_lost_answer() throws Exception {
     try (var first = new Member(3600);

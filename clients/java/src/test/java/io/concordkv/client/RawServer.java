@@ -15,7 +15,7 @@ final class RawServer implements AutoCloseable {
     this.listener = listener;
   }
 
-  /// Accepts connections like a stopped process: the kernel accepts them, and no answer follows.
+  /// Accepts connections like a stopped process: the kernel accepts them, and no response follows.
   static RawServer silent() {
     try {
       return new RawServer(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));

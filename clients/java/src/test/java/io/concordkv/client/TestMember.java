@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A gRPC server in this process that counts executed requests and returns configured answers.
+/// A gRPC server in this process that counts executed requests and returns configured responses.
 final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, AutoCloseable {
   private static final Metadata.Key<String> NEEDS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);

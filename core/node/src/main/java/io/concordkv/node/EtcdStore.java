@@ -76,7 +76,7 @@ public interface EtcdStore {
 
   void status(Reply<Answer<NodeStatus>> reply);
 
-  /// The header of an answer that shows the state at `revision`. On the loop.
+  /// The header of a response that shows the state at `revision`. On the loop.
   Header header(long revision);
 
   /// The checksum of all data that this member stores.
@@ -85,7 +85,7 @@ public interface EtcdStore {
   /// The checksum of the keyspace up to `revision` (0: the latest). It is equal on all members.
   void hashKeyspace(long revision, Reply<Answer<KeyspaceHash>> reply);
 
-  /// Frees the disk space of compacted revisions at this member, and answers afterwards. A store
+  /// Frees the disk space of compacted revisions at this member, and responds afterwards. A store
   /// without files has nothing to do.
   default void defragment(Reply<Boolean> reply) {
     reply.done(true);

@@ -136,7 +136,7 @@ public final class HostedShard implements EtcdStore {
     keyspace.readSerializable(commit, reply);
   }
 
-  /// Answers if the caller may run `commit`, and runs nothing.
+  /// Responds if the caller may run `commit`, and runs nothing.
   public void checkPermission(Operation.GuardedCommit commit, Reply<Boolean> reply) {
     keyspace.checkPermission(commit, reply);
   }

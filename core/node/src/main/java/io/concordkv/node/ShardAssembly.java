@@ -94,7 +94,8 @@ final class ShardAssembly {
     }
     var replica =
         node.host().start(env, config.replica(identity.member(), site.id(), site.first()), state);
-    // A random start: late answers to requests of an earlier process match no request of this one.
+    // A random start: late responses to requests of an earlier process match no request of this
+    // one.
     long life = new ByteReader(Bytes.wrap(env.entropy(8))).u64();
     var changes =
         new MemberChanges(

@@ -22,7 +22,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Callers that end their calls before the answer.
+/// Callers that end their calls before the response.
 final class CancelledCallsTest {
   private static final Duration PAUSE = Duration.ofSeconds(3);
   private static final Span KEY = Span.of(Bytes.of("ghost"));
@@ -196,7 +196,7 @@ final class CancelledCallsTest {
     assertThat(caller.failures).hasSize(1);
   }
 
-  /// The loop may apply a write before it hears of the cancellation, and builds no answer for it.
+  /// The loop may apply a write before it hears of the cancellation, and builds no response for it.
   @Test
   void a_write_whose_cancellation_is_still_on_its_way_gets_no_incomplete_result() {
     var cluster = TestNodes.found(1, NodeConfig.DEFAULT);

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Physical compactions: the time of their answers, and their failure without a leader.
+/// Physical compactions: the time of their responses, and their failure without a leader.
 final class CompactionWaitersTest {
   private static final int WRITES = 3000;
   private static final long FIRST_COMPACTION = WRITES - 100;

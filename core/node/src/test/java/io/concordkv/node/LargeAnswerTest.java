@@ -25,7 +25,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Requests with answers or changes that exceed the memory limits of the members.
+/// Requests with responses or changes that exceed the memory limits of the members.
 final class LargeAnswerTest {
   private static final int ANSWER_BYTES = 1 << 20;
   private static final int VALUE_BYTES = 100_000;
@@ -202,7 +202,7 @@ final class LargeAnswerTest {
     assertThat(last.stream().map(answer -> answer.events().size())).containsExactly(0, 1, 16);
   }
 
-  /// A client that reads its answer when it is told to.
+  /// A client that reads its response when it is told to.
   private final class Slow implements Reply<Answer<Result.Ranged>> {
     private final List<Answer<Result.Ranged>> read;
     private final List<Runnable> sent;

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/// Two stores that differ only in keys which a user may not read give that user equal answers to
+/// Two stores that differ only in keys which a user may not read give that user equal responses to
 /// every request.
 ///
 /// Keys from `a` to `c` may be read, those from `c` to `e` read and written. Keys with `x` are
@@ -45,7 +45,7 @@ final class NonInterferenceProperty {
     return new Span(Bytes.of(from), Bytes.of(to));
   }
 
-  /// One of the two stores, with all answers that the user got.
+  /// One of the two stores, with all responses that the user got.
   private static final class Store {
     final String name;
     final TestNodes nodes = TestNodes.found(1, NodeConfig.DEFAULT);
@@ -90,7 +90,7 @@ final class NonInterferenceProperty {
                   USER);
     }
 
-    /// Runs a request until it is answered. The answers to the user are kept.
+    /// Runs a request until it gets a response. The responses to the user are kept.
     <T> void run(Consumer<Reply<T>> request, Caller caller, boolean keep) {
       int before = settled;
       request.accept(
@@ -292,7 +292,7 @@ final class NonInterferenceProperty {
     }
   }
 
-  /// The answers of both stores to the same requests.
+  /// The responses of both stores to the same requests.
   private static List<List<Object>> answers(long seed, boolean enforced) {
     var answers = new ArrayList<List<Object>>();
     for (var name : List.of("one", "other")) {

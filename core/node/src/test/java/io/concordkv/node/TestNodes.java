@@ -339,7 +339,7 @@ public final class TestNodes {
     }
   }
 
-  /// Sends a request and waits for the answer; throws a refusal.
+  /// Sends a request and waits for the response; throws a refusal.
   public <T> T ask(Consumer<Reply<Answer<T>>> question) {
     var answers = new ArrayList<Answer<T>>();
     var failures = new ArrayList<ConcordException>();

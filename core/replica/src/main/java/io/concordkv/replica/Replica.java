@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// 1. It writes new entries and the hard state to the log, and one sync makes them durable.
 /// 2. It sends the messages of Raft. Messages that depend on the log wait for the sync.
 /// 3. It passes committed entries to the [StateMachine] ([EntryApplier]).
-/// 4. It answers the linearizable reads whose index is applied.
+/// 4. It responds to the linearizable reads whose index is applied.
 ///
 /// Batches thus grow with the load, and no timer delays them. Invariant: a member acknowledges
 /// entries and votes only after they are durable.

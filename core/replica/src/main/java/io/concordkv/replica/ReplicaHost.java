@@ -292,7 +292,7 @@ public final class ReplicaHost implements AutoCloseable {
   }
 
   /// A leader quiesces without the members on silent nodes. A learner, or a member with an empty
-  /// log, sends nothing by itself. So its node answers heartbeats, which wakes that leader.
+  /// log, sends nothing by itself. So its node responds to heartbeats, which wakes that leader.
   private void sendBeats() {
     var nodes = new TreeSet<>(quiescedGroups.peerNodes());
     if (quiescedGroups.missesLeader()) {

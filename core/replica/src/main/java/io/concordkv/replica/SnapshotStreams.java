@@ -32,7 +32,7 @@ final class SnapshotStreams {
 
     void delivered(long follower, boolean delivered);
 
-    /// A snapshot is complete. The new owner of `sink` must finally answer the sender.
+    /// A snapshot is complete. The new owner of `sink` must finally respond to the sender.
     void arrived(long from, StreamFrame.End end, SnapshotSink sink);
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Only application pauses, from the request to a peer until the new state is installed. Undamaged
 /// parts are taken from the local state, so the transfer is small.
 final class StateRenewal {
-  /// A received state, whose sender still expects an answer.
+  /// A received state, whose sender still expects a response.
   record Arrived(long from, StreamFrame.End end, SnapshotSink sink) {}
 
   private final long self;

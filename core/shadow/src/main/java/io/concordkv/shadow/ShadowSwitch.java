@@ -271,8 +271,8 @@ final class ShadowSwitch {
     return report.getAttempt() == request.getAttempt();
   }
 
-  /// It needs no answer of the keyspace, so etcd serves again even if ConcordKV has failed. Another
-  /// replicator that completes the switch has a fence of its own.
+  /// It needs no response of the keyspace, so etcd serves again even if ConcordKV has failed.
+  /// Another replicator that completes the switch has a fence of its own.
   private void liftOwnFence() {
     try {
       if (fenced && !committing) {

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The frozen content of a [ReplicaIndex]. Any thread may query it.
 ///
-/// Queries take the ranges of keys that their user may read; null means all. No part of an answer
+/// Queries take the ranges of keys that their user may read; null means all. No part of a response
 /// depends on other keys. A mistake in a request is a [ConcordException].
 public final class IndexView implements AutoCloseable {
   /// Estimated memory of the read buffers of a clause.

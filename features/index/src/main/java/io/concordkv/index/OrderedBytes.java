@@ -7,7 +7,7 @@ import java.util.function.IntPredicate;
 import org.apache.lucene.util.BytesRef;
 import org.apache.lucene.util.NumericUtils;
 
-/// Values of any type as bytes with the same order, so that answers of shards can be merged. A
+/// Values of any type as bytes with the same order, so that responses of shards can be merged. A
 /// missing value is empty.
 final class OrderedBytes {
   private static final ByteString PRESENT = ByteString.copyFrom(new byte[] {1});

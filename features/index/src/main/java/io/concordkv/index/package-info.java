@@ -1,4 +1,4 @@
-/// The index of one replica on Lucene, the queries of it, and the merging of answers from several
+/// The index of one replica on Lucene, the queries of it, and the merging of responses from several
 /// shards. It knows neither the store nor the network.
 ///
 /// This package is internal.

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The question of a [MemberSurvey] to one other member, and its outcome.
 final class AskedMember<A> extends ClientCall.Listener<A> {
-  /// Estimated memory of a parsed answer for each byte on the wire.
+  /// Estimated memory of a parsed response for each byte on the wire.
   static final int PARSED_BYTES = 8;
 
   private static final int MAX_MESSAGE_CHARS = 500;
@@ -28,7 +28,7 @@ final class AskedMember<A> extends ClientCall.Listener<A> {
   private volatile @Nullable A answer;
   private volatile boolean lacksMemory;
 
-  /// @param memory grows while the answer arrives
+  /// @param memory grows while the response arrives
   AskedMember(Member member, MemoryReservation memory) {
     this.member = member;
     this.memory = memory;
@@ -146,7 +146,7 @@ final class AskedMember<A> extends ClientCall.Listener<A> {
     return text.startsWith("etcdserver:") || text.startsWith("concordkv:");
   }
 
-  /// The error for a call that needs the answer of this member.
+  /// The error for a call that needs the response of this member.
   Status failure() {
     var silence = silence();
     var status = ended.join();

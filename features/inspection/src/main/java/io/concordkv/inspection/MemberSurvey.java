@@ -19,25 +19,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Answers a call of `Inspection` with the help of the other members. Any thread may call it.
+/// Responds to a call of `Inspection` with the help of the other members. Any thread may call it.
 ///
 /// 1. The called member sends the same request to the others, with the credentials of the caller
 ///    ([MemberQuestions]). Each of them runs the same handler, where the survey only gives the
-///    local answer.
-/// 2. After at most [#PATIENCE], the called member merges the answers that it has.
+///    local response.
+/// 2. After at most [#PATIENCE], the called member merges the responses that it has.
 ///
 /// Invariants:
 /// - It needs no quorum, and writes nothing to the log.
 /// - Witnesses are neither asked nor named as silent: they know no users, and serve no clients.
-/// - An answer counts against the memory budget from its first byte until the call ends.
+/// - A response counts against the memory budget from its first byte until the call ends.
 public final class MemberSurvey {
-  /// Time limit for the answers of other members.
+  /// Time limit for the responses of other members.
   public static final Duration PATIENCE = Duration.ofSeconds(1);
 
-  /// Limit of the answer of one member.
+  /// Limit of the response of one member.
   public static final int MAX_ANSWER_BYTES = 4 << 20;
 
-  /// The memory of the call itself covers an own answer of this size, which passes an overload.
+  /// The memory of the call itself covers an own response of this size, which passes an overload.
   private static final int SMALL_ANSWER_BYTES = 4 << 10;
 
   private static final Status OTHER_MEMBER =
@@ -49,7 +49,7 @@ public final class MemberSurvey {
   private final MemberQuestions questions;
   private final Supplier<ShardMap> map;
 
-  /// Gives the answer of this member alone, on any thread.
+  /// Gives the response of this member alone, on any thread.
   public interface LocalAnswer<A> {
     /// Must complete `reply`, whose caller is that of the call.
     void give(Reply<A> reply);
@@ -64,8 +64,8 @@ public final class MemberSurvey {
     this.map = map;
   }
 
-  /// Answers `call` from all members that serve `keyspace`: those with a replica, or all for the
-  /// default keyspace and for a sharded one. An error of `local` fails the call.
+  /// Responds to `call` from all members that serve `keyspace`: those with a replica, or all for
+  /// the default keyspace and for a sharded one. An error of `local` fails the call.
   ///
   /// @param request the request for the other members
   /// @param merge runs on a virtual thread
@@ -91,7 +91,7 @@ public final class MemberSurvey {
         }));
   }
 
-  /// Answers `call` with the answer or the error of one member.
+  /// Responds to `call` with the response or the error of one member.
   ///
   /// @param member 0: this one
   public <A> void askOne(
@@ -182,7 +182,7 @@ public final class MemberSurvey {
     return new MemberAnswers<>(answers, silent);
   }
 
-  /// Counts the answer of this member until the call ends. Returns false if it has refused the
+  /// Counts the response of this member until the call ends. Returns false if it has refused the
   /// call.
   private static boolean hold(MessageLite own, InspectedKeyspace keyspace, UnaryCall<?> call) {
     long bytes = (long) AskedMember.PARSED_BYTES * own.getSerializedSize();

@@ -7,16 +7,16 @@
 ///    `InspectionAssembly`.
 /// 3. Choose the permission in its `MethodSpec`, and let learners serve it (`WITH_DATA`):
 ///
-///    | the answer shows | `MethodSpec` | the caller is |
+///    | the response shows | `MethodSpec` | the caller is |
 ///    |---|---|---|
 ///    | the cluster | `reads(method, ROOT).in(CLUSTER)` | `root` of the default keyspace |
 ///    | keys or clients of a keyspace | `reads(method, ROOT)` | `root` of the selected keyspace |
 ///
 ///    Both are checked against the local state, so they need no quorum.
 /// 4. Read the node and its shards in `Node.inspect`. Ask all members with [MemberSurvey], and add
-///    its silent members to the answer. A live view is a call with a cursor that the client
+///    its silent members to the response. A live view is a call with a cursor that the client
 ///    repeats.
-/// 5. Add an interface with its cases to `InspectionIT` (module `cli`), and the largest answer to
+/// 5. Add an interface with its cases to `InspectionIT` (module `cli`), and the largest response to
 ///    `WorstCalls`.
 ///
 /// This package is internal.

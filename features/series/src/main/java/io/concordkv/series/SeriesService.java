@@ -223,7 +223,7 @@ public final class SeriesService implements ServerFeature {
             describe(request.getName(), call));
   }
 
-  /// Answers as soon as this member serves the keyspace with its new settings.
+  /// Responds as soon as this member serves the keyspace with its new settings.
   private Reply<ShardMap> describe(String name, UnaryCall<SeriesKeyspace> call) {
     return call.handle(map ->
         keyspaces.whenServed(

@@ -64,7 +64,7 @@ interface SeriesStore {
         0);
   }
 
-  /// The revision of the last change of the first key in an answer; 0: there is none.
+  /// The revision of the last change of the first key in a response; 0: there is none.
   static long modRevision(Result.Ranged found) {
     return found.pairs().isEmpty() ? 0 : found.pairs().getFirst().modRevision();
   }

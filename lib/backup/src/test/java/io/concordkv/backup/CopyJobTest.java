@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A running copy whose source gives outdated answers, or none.
+/// A running copy whose source gives outdated responses, or none.
 final class CopyJobTest implements CopyJob.Listener {
   private static final long COPIED = 3;
 

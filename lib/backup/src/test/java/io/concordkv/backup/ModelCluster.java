@@ -45,10 +45,10 @@ final class ModelCluster implements JournalSource {
   boolean faults;
   HistoryIds ids = HistoryIds.NONE;
 
-  /// If set, the answer of leaders that do not know of their successors.
+  /// If set, the response of leaders that do not know of their successors.
   @Nullable ShardPositions stale;
 
-  /// The answers of leaders that lag, by shard, to each read of records.
+  /// The responses of leaders that lag, by shard, to each read of records.
   final TreeMap<Long, JournalSource.Records> reads = new TreeMap<>();
 
   boolean unreachable;

@@ -1,7 +1,7 @@
 package io.concordkv.base;
 
 /// A mistake of the caller, or an outcome that the caller has to handle. The code determines the
-/// answer to a client; the detail explains it to a person.
+/// response to a client; the detail explains it to a person.
 public final class ConcordException extends RuntimeException {
   private final ErrorCode code;
 

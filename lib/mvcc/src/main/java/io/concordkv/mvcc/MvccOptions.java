@@ -7,7 +7,7 @@ import io.concordkv.base.Check;
 /// @param purgeBatch the number of revisions that one purge step visits
 /// @param recentPairs the capacity of the cache of recently written or read pairs: a power of two,
 ///   at least 4
-/// @param maxAnswerBytes limit of an answer in memory; larger reads are refused
+/// @param maxAnswerBytes limit of a response in memory; larger reads are refused
 /// @param pageKeys the maximum number of keys in a page of the live index, and of pages in a
 ///   branch: 4 to 1024
 /// @param copiedKeys a range with at most this many keys copies its index entries; a longer one
@@ -47,7 +47,7 @@ public record MvccOptions(
         "copiedKeys is not negative; historyBytes and longDeletion are positive");
   }
 
-  /// Uses the largest answer limit and the default sizes of pages and steps.
+  /// Uses the largest response limit and the default sizes of pages and steps.
   public MvccOptions(int keyspace, long shard, int purgeBatch, int recentPairs) {
     this(
         keyspace,
@@ -61,7 +61,7 @@ public record MvccOptions(
         LONG_DELETION);
   }
 
-  /// The memory limit for the answer to a change: that of a read.
+  /// The memory limit for the response to a change: that of a read.
   public long maxChangeAnswerBytes() {
     return maxAnswerBytes;
   }

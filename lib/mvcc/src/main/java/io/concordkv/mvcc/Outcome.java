@@ -8,6 +8,6 @@ public sealed interface Outcome {
 
   record Rejected(ErrorCode code) implements Outcome {}
 
-  /// The mutation was applied, but its answer exceeds [MvccOptions#maxChangeAnswerBytes()].
+  /// The mutation was applied, but its response exceeds [MvccOptions#maxChangeAnswerBytes()].
   record Unanswered() implements Outcome {}
 }

@@ -3,7 +3,7 @@ package io.concordkv.mvcc;
 /// A range read at a fixed revision. Unless it is [#resident()], it holds a view of the engine, so
 /// run or close it soon.
 public interface RangeRead extends AutoCloseable {
-  /// Whether the whole answer is in memory. If not, [#run()] may wait for the disk: call it on a
+  /// Whether the whole response is in memory. If not, [#run()] may wait for the disk: call it on a
   /// worker and pass the result to [MvccStore#remember].
   boolean resident();
 

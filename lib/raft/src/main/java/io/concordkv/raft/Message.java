@@ -72,7 +72,7 @@ public sealed interface Message {
   /// @param term the term in which the follower confirms its leader by this request; 0: none
   record ReadIndex(long from, long to, long term, long token) implements Message {}
 
-  /// `index` 0: the member cannot answer now.
+  /// `index` 0: the member cannot respond now.
   record ReadIndexReply(long from, long to, long term, long token, long index) implements Message {}
 
   /// A follower forwards commands to the leader.

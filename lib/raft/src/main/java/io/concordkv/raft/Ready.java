@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// 3. once that is durable (at once, if not `mustSync`) sends `messagesAfterPersist` and calls
 ///    [RaftNode#persisted(Ready)], in the order of the Readys,
 /// 4. applies `committed` in order and calls [RaftNode#applied(long)],
-/// 5. answers `readStates` once their index is applied.
+/// 5. responds to `readStates` once their index is applied.
 ///
 /// Several Readys may be in progress at once.
 public record Ready(

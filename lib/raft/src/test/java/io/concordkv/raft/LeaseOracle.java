@@ -10,8 +10,8 @@ import java.util.Set;
 /// Checks after every event what the read lease of a leader rests on. A wrong lease shows at once,
 /// and not only when another member is elected and a client reads in that moment.
 ///
-/// - A quorum of the voters has answered heartbeats that the leader sent within the last election
-///   timeout. Each of them abstains from elections for that time.
+/// - A quorum of the voters has responded to heartbeats that the leader sent within the last
+///   election timeout. Each of them abstains from elections for that time.
 /// - The leader has ordered no election in its term, since voters ignore their promises for it.
 final class LeaseOracle {
   /// A leader in its term.
@@ -24,7 +24,7 @@ final class LeaseOracle {
   /// When each heartbeat was sent first, by the clock of the leader.
   private final Map<Beat, Long> beats = new HashMap<>();
 
-  /// When the newest heartbeat was sent that a member has answered, by the clock of the leader.
+  /// When the newest heartbeat was sent that a member has responded, by the clock of the leader.
   private final Map<Promise, Long> promises = new HashMap<>();
 
   private final Set<Reign> ordered = new HashSet<>();

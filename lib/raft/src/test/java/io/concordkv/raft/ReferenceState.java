@@ -6,7 +6,7 @@ import java.util.TreeMap;
 /// The state of a member that the safety of Raft depends on.
 ///
 /// @param durable the last index of the log that is on the member's disk
-/// @param votes the answers to the member's current vote or pre-vote requests
+/// @param votes the responses to the member's current vote or pre-vote requests
 /// @param matches on a leader: the last index that each member acknowledged in its term
 record ReferenceState(
     Role role,

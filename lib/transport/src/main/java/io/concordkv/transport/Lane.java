@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// receiver, the earlier lane is handled first ([Inbox]). So traffic on later lanes delays a
 /// heartbeat only by its share of the bandwidth and by the one batch that is being handled.
 public enum Lane {
-  /// Heartbeats, votes and their answers: small, urgent and rare.
+  /// Heartbeats, votes and their responses: small, urgent and rare.
   CONTROL(0),
   /// Entries, their acknowledgements, and requests that clients wait for.
   DATA(1),

@@ -2,7 +2,7 @@ package io.concordkv.txn;
 
 /// The request of a transaction for locks in one shard, before its commit.
 ///
-/// @param gateway the node of the client, which gets the answer
+/// @param gateway the node of the client, which gets the response
 /// @param number distinguishes the requests of this gateway
 /// @param holdsOthers whether the transaction may have other locks. Without any, it cannot be part
 ///   of a deadlock

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// 1. A request gets its locks when no other transaction has them, and no request with an earlier
 ///    rank waits for them. From then on, no other commit of these keys starts.
-/// 2. The answer follows when the outcome of the commits that had started before is known. The
+/// 2. The response follows when the outcome of the commits that had started before is known. The
 ///    shard may apply it later: the log has it before any entry of the new holder.
 /// 3. Locks end with the commit, with [#release], without a sign of life for 5 s, or after 30 s. A
 ///    commit of another transaction removes them after 100 ms.
@@ -58,7 +58,7 @@ final class InteractiveLocks {
     final long endNanos;
     long nextProbeNanos;
 
-    /// Whether the locks are held already, and only the answer waits.
+    /// Whether the locks are held already, and only the response waits.
     boolean granted;
 
     Waiting(InteractiveLock request, long nowNanos) {

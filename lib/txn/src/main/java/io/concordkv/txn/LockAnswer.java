@@ -2,7 +2,7 @@ package io.concordkv.txn;
 
 import io.concordkv.base.ErrorCode;
 
-/// The answer to an [InteractiveLock].
+/// The response to an [InteractiveLock].
 public sealed interface LockAnswer {
   /// All keys are locked.
   record Granted() implements LockAnswer {}

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// [#POSTPONED_NANOS] and proposes it together with the next entry, so both need one sync.
 ///
 /// Recovery: an intent without a message from its coordinator leads to a status query. A leader
-/// answers such a query only after it has applied an entry of its own term. It then knows every
+/// responds to such a query only after it has applied an entry of its own term. It then knows every
 /// committed transaction of its predecessors. So *no record* means *aborted*, for ever.
 public class ShardTransactions {
   /// Maximum number of transactions that a coordinator decides at a time.
@@ -160,7 +160,7 @@ public class ShardTransactions {
     }
   }
 
-  /// Locks keys for a transaction before its commit. The answer follows as an output.
+  /// Locks keys for a transaction before its commit. The response follows as an output.
   public final void lock(InteractiveLock request, long nowNanos) {
     this.nowNanos = nowNanos;
     proposePostponed();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// The steps of a transaction:
 /// 1. It sends `prepare` to the participants. Each locks its keys and votes.
 /// 2. When all have voted for the commit, it proposes one `decide` entry with its own part. The
-///    application of this entry is the commit point, and the client gets its answer.
+///    application of this entry is the commit point, and the client gets its response.
 /// 3. It sends `resolve` to the participants until all have confirmed it.
 /// 4. It deletes the transaction record with a `forget` entry.
 ///

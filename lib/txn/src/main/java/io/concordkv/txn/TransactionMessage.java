@@ -11,7 +11,7 @@ public sealed interface TransactionMessage {
       TransactionId transaction, TransactionRank rank, long waitMillis, TransactionPart part)
       implements TransactionMessage {}
 
-  /// The answer to [Prepare]. After [StepResult.Done], the participant keeps its locks until it
+  /// The response to [Prepare]. After [StepResult.Done], the participant keeps its locks until it
   /// learns the outcome.
   record Vote(TransactionId transaction, long shard, StepResult result)
       implements TransactionMessage {}
@@ -25,6 +25,6 @@ public sealed interface TransactionMessage {
   /// Asks the coordinator for the outcome.
   record StatusQuery(TransactionId transaction, long shard) implements TransactionMessage {}
 
-  /// The answer to [StatusQuery]. It is final.
+  /// The response to [StatusQuery]. It is final.
   record StatusReply(TransactionId transaction, boolean committed) implements TransactionMessage {}
 }

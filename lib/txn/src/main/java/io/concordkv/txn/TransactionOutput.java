@@ -11,7 +11,7 @@ public sealed interface TransactionOutput {
   /// Tell the gateway the result of its attempt.
   record Answer(TransactionId transaction, AttemptResult result) implements TransactionOutput {}
 
-  /// Tell the gateway the answer to a request for locks.
+  /// Tell the gateway the response to a request for locks.
   record AnswerLock(InteractiveLock request, LockAnswer answer) implements TransactionOutput {}
 
   /// Send a search for a deadlock to the gateway of its target.

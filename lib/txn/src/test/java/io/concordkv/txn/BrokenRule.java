@@ -2,7 +2,7 @@ package io.concordkv.txn;
 
 /// A rule of the protocol that a run of the model leaves out, to show that the rule is necessary.
 enum BrokenRule {
-  /// A leader answers status queries before it has applied an entry of its own term.
+  /// A leader responds to status queries before it has applied an entry of its own term.
   EARLY_STATUS_REPLY,
   /// A timer ends a transaction whose decision is in the log.
   TIMEOUT_WHILE_DECIDING,

@@ -105,7 +105,7 @@ final class InteractiveLocksTest {
     assertRefused(shard, young, ErrorCode.DEADLOCK, "0007-00000001");
   }
 
-  /// The answer to a commit can be earlier at a client than the end of its locks in some shard.
+  /// The response to a commit can be earlier at a client than the end of its locks in some shard.
   @Test
   void a_transaction_with_locks_waits_for_one_that_ends_soon() {
     shard.lock(rank(1), false, "a");

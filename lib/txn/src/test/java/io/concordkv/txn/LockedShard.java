@@ -61,7 +61,7 @@ final class LockedShard implements TransactionState {
 
   /// Requests exclusive locks for up to 1 s.
   ///
-  /// @return the number of the answer
+  /// @return the number of the response
   long lock(TransactionRank rank, boolean holdsOthers, String... keys) {
     return request(rank, holdsOthers, part(true, keys));
   }

@@ -13,7 +13,7 @@ final class ModelClients {
 
   private final ModelRun run;
 
-  /// Time after which a client sends a commit without an answer again.
+  /// Time after which a client sends a commit without a response again.
   private final long resendNanos;
 
   ModelClients(ModelRun run) {
@@ -213,7 +213,7 @@ final class ModelClients {
     private final ModelCommit commit;
     private final TransactionRank rank;
 
-    /// The attempt whose answer counts.
+    /// The attempt whose response counts.
     private int current;
 
     Committing(ModelCommit commit, TransactionRank rank) {

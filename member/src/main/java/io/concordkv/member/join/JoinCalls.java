@@ -31,7 +31,7 @@ public final class JoinCalls {
   private final JoinSeal seal;
   private final Map<String, TlsContext> contexts = new ConcurrentSkipListMap<>();
 
-  /// The last failure of each URL that has not answered its last request.
+  /// The last failure of each URL that has not responded to its last request.
   private final Map<String, String> failures = new ConcurrentSkipListMap<>();
 
   public JoinCalls(JoinOptions options) {
@@ -101,7 +101,7 @@ public final class JoinCalls {
     return failures.containsValue(DENIED);
   }
 
-  /// A suffix for a message, with the URLs that do not answer; empty: all do.
+  /// A suffix for a message, with the URLs that do not respond; empty: all do.
   public String failures() {
     return failures.isEmpty()
         ? ""

@@ -71,7 +71,7 @@ public final class JoinPort {
     }
   }
 
-  /// Lets `node` answer from now on.
+  /// Lets `node` respond from now on.
   ///
   /// @param peerUrls the advertised ones; empty: the stored ones
   public synchronized void connect(Node node, List<String> peerUrls) {

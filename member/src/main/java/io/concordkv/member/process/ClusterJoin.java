@@ -89,7 +89,7 @@ final class ClusterJoin {
             + " --peer-transport must be theirs");
   }
 
-  /// Asks at each address of the host in `url`, until one answers.
+  /// Asks at each address of the host in `url`, until one responds.
   private Roster.Page page(String url) throws IOException, InterruptedException {
     var named = address(url);
     var secure = tls.dialing(named);

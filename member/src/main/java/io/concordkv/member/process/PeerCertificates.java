@@ -133,7 +133,7 @@ final class PeerCertificates implements PeerTls {
   }
 
   /// A member without a certificate cannot dial one that has moved to TLS. During a rolling move,
-  /// it answers on the plain connections that it accepts from all members anyway.
+  /// it responds on the plain connections that it accepts from all members anyway.
   @Override
   public boolean permitsReverse(InetSocketAddress listen, List<InetSocketAddress> peer) {
     return (listening.isEmpty() && options.dialing().certFile().isEmpty())

@@ -272,7 +272,8 @@ public final class RunningServer implements AutoCloseable {
     if (!whole.join()) {
       throw MemberIdentity.read(env.files()).removed();
     }
-    // The first answers of the peer clusters decide whether this one serves. They take at most 3 s.
+    // The first responses of the peer clusters decide whether this one serves. They take at most 3
+    // s.
     asked.join();
     server = ConcordServer.open(node, serverConfig(options, limits, tls, memberTls), loop, audit);
   }
@@ -398,7 +399,7 @@ public final class RunningServer implements AutoCloseable {
     Objects.requireNonNull(node).defaultShard().whenReady(task);
   }
 
-  /// Completes pending calls, transfers the leadership, and answers the remaining requests, all
+  /// Completes pending calls, transfers the leadership, and responds to the remaining requests, all
   /// within a bounded time. Further calls do nothing. Do not call it on the node's loop.
   @Override
   public void close() {

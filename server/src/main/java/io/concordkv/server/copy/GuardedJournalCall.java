@@ -70,7 +70,7 @@ record GuardedJournalCall(
             after(checked -> tenants.checkShard(owner, checked), () -> reply.done(answer))));
   }
 
-  /// The answer names the present users of the original or of the replaced keyspace.
+  /// The response names the present users of the original or of the replaced keyspace.
   private void preview(ProtectedTenants tenants) {
     var question = peek(RestorePreview::read);
     var names = List.of(question.original(), question.keyspace().name());

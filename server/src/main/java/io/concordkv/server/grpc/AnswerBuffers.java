@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// [SlicedData]. Other responses are copied into network buffers. So is the rest of a response
 /// whose slices would take too much extra heap, as with many small values.
 final class AnswerBuffers extends OutputStream {
-  /// Buffers of this size come from the pool, and a large answer frees them one by one.
+  /// Buffers of this size come from the pool, and a large response frees them one by one.
   static final int MAX_BUFFER_BYTES = 128 << 10;
 
   /// Its code promises nothing about the effect of the call, and clients continue a watch after it.
@@ -84,7 +84,7 @@ final class AnswerBuffers extends OutputStream {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (OutOfMemoryError e) {
-      // Only the buffers of this answer have changed, and they are released.
+      // Only the buffers of this response have changed, and they are released.
       throw NO_MEMORY.withCause(e).asException();
     } finally {
       if (!complete) {

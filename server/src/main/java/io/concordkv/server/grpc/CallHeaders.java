@@ -156,7 +156,7 @@ final class CallHeaders {
     return "\"" + text.subSequence(0, Math.min(text.length(), 100)) + "\"";
   }
 
-  /// The headers before the first answer.
+  /// The headers before the first response.
   static Http2Headers response(Metadata metadata) {
     return headers(HttpResponseStatus.OK, fields(metadata));
   }
@@ -172,7 +172,7 @@ final class CallHeaders {
         false, withStatus(fields(metadata), status).toArray(new AsciiString[0]));
   }
 
-  /// The whole response of a call without answers.
+  /// The whole response of a call without responses.
   static Http2Headers trailersOnly(HttpResponseStatus http, Status status, Metadata metadata) {
     var fields = withStatus(fields(metadata), status);
     if (status.getCode() == Status.Code.UNIMPLEMENTED) {

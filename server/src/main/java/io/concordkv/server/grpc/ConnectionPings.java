@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
 
 /// The pings of one connection, in both directions. Only the thread of the connection uses it.
 ///
-/// - It answers pings. The gRPC client of Go sends one after each answer, to estimate the
+/// - It responds to pings. The gRPC client of Go sends one after each response, to estimate the
 ///   bandwidth. An immediate reply would double the packets of a connection with one call at a
-///   time, so the reply waits a moment for the next answer.
+///   time, so the reply waits a moment for the next response.
 /// - It disconnects a client that pings too often, by the rules of gRPC's proposal A8.
 /// - It pings a silent client, and disconnects one that does not reply.
 final class ConnectionPings {
   static final long MAX_DELAY_MILLIS = 50;
 
-  /// Early pings that are tolerated between two answers.
+  /// Early pings that are tolerated between two responses.
   static final int MAX_STRIKES = 2;
 
   /// The minimum interval between pings on a connection without calls.
@@ -62,14 +62,15 @@ final class ConnectionPings {
     latestReadNanos = now();
   }
 
-  /// A stream has begun, or an answer has left.
+  /// A stream has begun, or a response has left.
   void used() {
     used = true;
   }
 
   /// The client has sent a ping.
   ///
-  /// @param sending whether answers are waiting. The client then needs the reply to grow its window
+  /// @param sending whether responses are waiting. The client then needs the reply to grow its
+  ///   window
   void received(long data, boolean sending) {
     if (isTooEarly(sending)) {
       var _ =

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 
 /// Serves the gRPC calls of one HTTP/2 connection.
 ///
-/// Services answer on any thread. Their calls keep the output and join a queue. One task of the
+/// Services respond on any thread. Their calls keep the output and join a queue. One task of the
 /// connection's thread writes the output of all these calls, and flushes once.
 ///
 /// Closing the channel is graceful: the client is told to start no more calls, and the connection
@@ -53,7 +53,8 @@ public final class GrpcConnection extends ClientHttp2Handler {
   /// Calls with large responses are served round-robin, one frame at a time.
   private static final int FRAME_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 
-  /// Unsent bytes of a socket that need no reservation. Flow control lets answers fill about half.
+  /// Unsent bytes of a socket that need no reservation. Flow control lets responses fill about
+  /// half.
   static final int FREE_BACKLOG_BYTES = 128 << 10;
 
   /// The frames, their promises and their streams take more memory than Netty counts for them.
@@ -65,7 +66,7 @@ public final class GrpcConnection extends ClientHttp2Handler {
 
   private static final long FAREWELL_PING = 0x627965;
 
-  /// An idle client of gRPC's C core reads nothing, and so answers no ping. It repeats its next
+  /// An idle client of gRPC's C core reads nothing, and so responses no ping. It repeats its next
   /// write only if it finds the last stream named. So this must end before a drain aborts the
   /// connection.
   private static final long FAREWELL_SECONDS = 1;

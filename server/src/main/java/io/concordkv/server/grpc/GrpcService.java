@@ -55,7 +55,7 @@ public record GrpcService(
   /// @param streams limit of concurrent calls on a connection
   /// @param shortestPing minimum interval between pings of a client
   /// @param pingInterval silence of a client after which the server sends a ping; 0: never
-  /// @param pingTimeout time that the client has to answer it
+  /// @param pingTimeout time that the client has to respond to it
   public record Limits(
       int messageBytes,
       int headerBytes,

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /// locks. After the end of the call they do nothing.
 ///
 /// The listener gets its events on the thread of the connection. The last one is `onComplete` when
-/// the answers have left this process, or else `onCancel`. Services free their memory then.
+/// the responses have left this process, or else `onCancel`. Services free their memory then.
 final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   static final Status FAULT = Status.UNKNOWN.withDescription("Application error processing RPC");
 
@@ -211,7 +211,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     });
   }
 
-  /// Those of a unary call leave in one packet with its answer and its status.
+  /// Those of a unary call leave in one packet with its response and its status.
   @Override
   public void sendHeaders(Metadata headers) {
     var response = CallHeaders.response(headers);
@@ -227,7 +227,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     }
   }
 
-  /// Encodes the answer on the thread of the caller.
+  /// Encodes the response on the thread of the caller.
   @Override
   public void sendMessage(A answer) {
     try {
@@ -279,7 +279,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     }
   }
 
-  /// A status cannot overtake unsent answers, so a call that has some ends with a reset.
+  /// A status cannot overtake unsent responses, so a call that has some ends with a reset.
   private void shed(Status why) {
     synchronized (this) {
       if (unsent.isEmpty()) {
@@ -344,7 +344,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
       // Without a reset, a stream that the client never ends would stay in memory.
       connection.reset(stream, lost ? resetCode : Http2Error.NO_ERROR);
       if (lost) {
-        // Netty would keep the unsent answers until the client reads the reset.
+        // Netty would keep the unsent responses until the client reads the reset.
         stream.close();
       }
       finish();

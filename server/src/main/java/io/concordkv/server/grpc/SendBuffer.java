@@ -9,20 +9,20 @@ import io.concordkv.edge.memory.ShedCalls;
 import io.grpc.ServerCall;
 import org.jspecify.annotations.Nullable;
 
-/// Counts the unsent answers of one call, and decides whether it is ready for more. The lock of the
-/// call guards it.
+/// Counts the unsent responses of one call, and decides whether it is ready for more. The lock of
+/// the call guards it.
 ///
-/// Invariant: a stream is ready only while a reservation covers its unsent answers. The answer
+/// Invariant: a stream is ready only while a reservation covers its unsent responses. The response
 /// after which it is not ready is a matter of its service, which counts it or has reserved it.
 ///
 /// All streams share a pool: a quarter of the limit for watches. Each leaves most of it to the
-/// others, since its client may never read. A stream without a reservation still sends its answers
-/// one by one.
+/// others, since its client may never read. A stream without a reservation still sends its
+/// responses one by one.
 final class SendBuffer {
-  /// The default limit of unsent bytes, below which a call is ready for more answers.
+  /// The default limit of unsent bytes, below which a call is ready for more responses.
   private static final int READY_BYTES = 32 << 10;
 
-  /// The memory of a stream covers this much, so single small answers need no reservation.
+  /// The memory of a stream covers this much, so single small responses need no reservation.
   private static final long FREE_BYTES = 1 << 10;
 
   private static final long STEP_BYTES = 2 << 10;
@@ -44,7 +44,7 @@ final class SendBuffer {
   private boolean ready = true;
   private boolean closed;
 
-  /// @param budget null for a unary call, whose service reserves its answer
+  /// @param budget null for a unary call, whose service reserves its response
   SendBuffer(ServerCall<?, ?> call, @Nullable MemoryBudget budget) {
     this.budget = budget;
     this.call = call;
@@ -54,7 +54,7 @@ final class SendBuffer {
     return ready;
   }
 
-  /// Whether all answers have left the process.
+  /// Whether all responses have left the process.
   boolean isEmpty() {
     return unsentBuffers == 0;
   }
@@ -108,7 +108,7 @@ final class SendBuffer {
     return true;
   }
 
-  /// Call it when the answers have left or are discarded.
+  /// Call it when the responses have left or are discarded.
   void close() {
     closed = true;
     if (reservation != null) {

@@ -19,7 +19,7 @@ import tools.jackson.core.io.JsonStringEncoder;
 /// The paths `/health`, `/livez` and `/readyz` of one keyspace. The last two run a list of named
 /// checks; a path below them, such as `/readyz/data_corruption`, runs one.
 ///
-/// @param remark the text that `/health` adds to a positive answer; empty: none
+/// @param remark the text that `/health` adds to a positive response; empty: none
 public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<String> remark) {
   private static final String LIVE = "/livez";
   private static final String READY = "/readyz";

@@ -76,7 +76,7 @@ public final class HttpPaths {
     this.front = front(gateway, ofKeyspace(checks));
   }
 
-  /// Adds a route whose answer follows at once from the method and the path.
+  /// Adds a route whose response follows at once from the method and the path.
   private void add(String route, BiFunction<String, String, HttpAnswer> answer) {
     routes.add(
         new Route(

@@ -65,7 +65,7 @@ public final class MetricsPath {
                   var text = page.read(status, content.equals(ALL));
                   var _ =
                       Thread.startVirtualThread(() -> {
-                        // Later scrapes wait for this answer.
+                        // Later scrapes wait for this response.
                         var answer = HttpAnswer.error(500, "the metrics failed: see the log");
                         try {
                           answer = HttpAnswer.text(text.get()).with("Content-Type", TYPE);

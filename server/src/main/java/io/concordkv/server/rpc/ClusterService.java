@@ -36,7 +36,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// The members of the cluster. The answers have no revision.
+/// The members of the cluster. The responses have no revision.
 final class ClusterService {
   private static final MethodSpec<ReplaceMembersRequest, ReplaceMembersResponse> REPLACE =
       MethodSpec.writes(MembersGrpc.getReplaceMethod(), ROOT)

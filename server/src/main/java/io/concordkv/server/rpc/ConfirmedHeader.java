@@ -8,8 +8,8 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import java.util.function.Function;
 
-/// Answers that consist of a header only. They are sent after a quorum has confirmed the leader. In
-/// etcd these requests go through the log, so they fail on a member without a quorum.
+/// Responses that consist of a header only. They are sent after a quorum has confirmed the leader.
+/// In etcd these requests go through the log, so they fail on a member without a quorum.
 final class ConfirmedHeader {
   private final EtcdStore store;
 

@@ -439,7 +439,7 @@ public final class EtcdServices implements KeyspaceStreams {
   }
 
   /// Call it once per election timeout, always on the same thread. Ends streams that require a
-  /// leader if there is none, and closes connections of clients that do not read their answers.
+  /// leader if there is none, and closes connections of clients that do not read their responses.
   public void tick() {
     tickStreams();
     process.unsentEvents().tick();

@@ -80,7 +80,7 @@ final class HealthService {
     return HealthCheckResponse.newBuilder().setStatus(status).build();
   }
 
-  /// Sends the status once. It never changes, so no further answer follows.
+  /// Sends the status once. It never changes, so no further response follows.
   private static final class Watch extends LongCall<HealthCheckRequest, HealthCheckResponse> {
     Watch(
         ServerCall<ReceivedMessage<HealthCheckRequest>, HealthCheckResponse> call,

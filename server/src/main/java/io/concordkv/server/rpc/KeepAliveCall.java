@@ -19,7 +19,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 
 /// A stream that renews leases, answered in order. The next request is read when the previous one
-/// is answered and the transport can accept more data.
+/// gets a response and the transport can accept more data.
 final class KeepAliveCall extends LongCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
   private final EtcdStore store;
   private final CallEnd end;

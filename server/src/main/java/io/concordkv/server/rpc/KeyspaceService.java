@@ -97,7 +97,7 @@ final class KeyspaceService {
   static final MethodSpec<ResetRootRequest, ResetRootResponse> RESET_ROOT =
       MethodSpec.writes(KeyspacesGrpc.getResetRootMethod(), LATEST_ROOT).in(CLUSTER).audits("name");
 
-  /// Maximum number of transactions that the answer to a forced drop names.
+  /// Maximum number of transactions that the response to a forced drop names.
   private static final int MAX_UNSETTLED = 1000;
 
   private static final Logger LOG = LoggerFactory.getLogger(KeyspaceService.class);
@@ -136,7 +136,7 @@ final class KeyspaceService {
         .build();
   }
 
-  /// Answers as soon as this member serves the keyspace.
+  /// Responds as soon as this member serves the keyspace.
   private void create(CreateKeyspaceRequest request, UnaryCall<KeyspaceResponse> call) {
     var wanted = request.getSettings();
     var defaults = io.concordkv.node.cluster.KeyspaceSettings.DEFAULT;
@@ -170,7 +170,7 @@ final class KeyspaceService {
     }
   }
 
-  /// Answers as soon as the settings are in effect on this member.
+  /// Responds as soon as the settings are in effect on this member.
   private void alter(AlterKeyspaceRequest request, UnaryCall<KeyspaceResponse> call) {
     KeyspaceMessages.check(request.getSettings());
     var name = request.getName();
@@ -243,7 +243,7 @@ final class KeyspaceService {
         }));
   }
 
-  /// Answers as soon as this member no longer serves the keyspace.
+  /// Responds as soon as this member no longer serves the keyspace.
   private void drop(DropKeyspaceRequest request, UnaryCall<DropKeyspaceResponse> call) {
     var name = request.getName();
     if (request.getForce()) {

@@ -199,7 +199,7 @@ final class KvService {
     A encode(Answer<T> answer, long deleted);
   }
 
-  /// Encodes answers on the thread of the connection, and large ones on a thread of their own.
+  /// Encodes responses on the thread of the connection, and large ones on a thread of their own.
   private <T extends Result, A> Reply<Answer<T>> reply(UnaryCall<A> call, Encoder<T, A> map) {
     return call.handle(answer -> {
       long deleted = store.deletedCreateRevision();

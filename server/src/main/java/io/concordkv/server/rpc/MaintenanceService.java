@@ -148,7 +148,7 @@ final class MaintenanceService {
         .build();
   }
 
-  /// The answer is empty, even without a header, as in etcd.
+  /// The response is empty, even without a header, as in etcd.
   private void moveLeader(MoveLeaderRequest request, UnaryCall<MoveLeaderResponse> call) {
     store.moveLeader(
         request.getTargetID(), call.reply(_ -> MoveLeaderResponse.getDefaultInstance()));
@@ -226,7 +226,7 @@ final class MaintenanceService {
     return response.build();
   }
 
-  /// The answer has no header, as in etcd.
+  /// The response has no header, as in etcd.
   private void defragment(DefragmentRequest request, UnaryCall<DefragmentResponse> call) {
     store.defragment(call.reply(_ -> DefragmentResponse.getDefaultInstance()));
   }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads a range page by page and sends each page as a message. All pages have the revision of the
 /// first one. Only the last page has the header, the count and the `more` flag, so that the merged
-/// pages equal the answer of `Range`.
+/// pages equal the response of `Range`.
 ///
 /// It reads a page after the previous one is sent, so a slow client occupies the memory of one
 /// page.
@@ -105,7 +105,7 @@ final class RangeStreamCall extends LongCall<RangeRequest, RangeStreamResponse>
     } else {
       serializable = range.getSerializable();
       left = query.limit() <= 0 ? Long.MAX_VALUE : query.limit();
-      // Pages continue by key, so an answer in another order is a single one.
+      // Pages continue by key, so a response in another order is a single one.
       pageSize = query.target() == RangeQuery.SortTarget.KEY ? FIRST_PAGE : left;
       readPage();
     }

@@ -108,7 +108,7 @@ final class StoreService {
   /// The time limit of a commit without a deadline.
   private static final long COMMIT_MILLIS = 10_000;
 
-  /// Size of an answer from which a separate thread encodes it.
+  /// Size of a response from which a separate thread encodes it.
   private static final int LARGE_BYTES = 128 << 10;
 
   private final StoreGateway gateway;
@@ -275,7 +275,7 @@ final class StoreService {
         () -> gateway.commit(request, key, calls(call), timeoutMillis(), call::reply));
   }
 
-  /// The time for the current call: 80 % of what the client still has, so that it gets an answer.
+  /// The time for the current call: 80 % of what the client still has, so that it gets a response.
   private static long timeoutMillis() {
     var deadline = Context.current().getDeadline();
     return deadline == null

@@ -5,15 +5,15 @@ import io.concordkv.node.api.Header;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// The answers of a watch stream in their order. A virtual thread encodes an answer with many
+/// The responses of a watch stream in their order. A virtual thread encodes a response with many
 /// events, because the node would do nothing else meanwhile. Until then, the stream takes no more
-/// events, and other answers wait.
+/// events, and other responses wait.
 final class WatchAnswerQueue {
   static final int MANY_EVENTS = 1000;
 
   private record Waiting(Header header, WatchAnswer answer) {}
 
-  /// Encodes and sends an answer.
+  /// Encodes and sends a response.
   interface Sender {
     void send(Header header, WatchAnswer answer, boolean onLoop);
   }

@@ -119,7 +119,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
     }
   }
 
-  /// Requests have answers, so a client that does not read cannot send more of them.
+  /// Requests have responses, so a client that does not read cannot send more of them.
   private void readOn() {
     if (call().isReady() && stalled.compareAndSet(true, false)) {
       next();
@@ -176,7 +176,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
 
   @Override
   public void send(WatchAnswer answer) {
-    // Many streams get such an answer before the first one has encoded it.
+    // Many streams get such a response before the first one has encoded it.
     long estimated = encodingBytes(answer);
     if (estimated > 0) {
       unsent.add(keyspace, call(), estimated);
@@ -184,7 +184,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
     answers.add(store.header(answer.revision()), answer);
   }
 
-  /// The memory of an answer until another thread has encoded it; 0 for one with few events.
+  /// The memory of a response until another thread has encoded it; 0 for one with few events.
   private static long encodingBytes(WatchAnswer answer) {
     long bytes = 0;
     if (answer.events().size() > WatchAnswerQueue.MANY_EVENTS) {
@@ -215,7 +215,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
             : WatchMessages.answer(AnswerHeaders.of(header), answer);
     long estimated = encodingBytes(answer);
     boolean sent = send(message);
-    // A call that is ready has reserved its unsent answers itself.
+    // A call that is ready has reserved its unsent responses itself.
     if (estimated > 0 || (sent && !call().isReady())) {
       long bytes = message.getSerializedSize() + KeyspaceMemory.MESSAGE_BYTES;
       unsent.replace(keyspace, call(), estimated, bytes);

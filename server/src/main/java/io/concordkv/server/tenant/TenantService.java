@@ -170,7 +170,7 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
         });
   }
 
-  /// Answers as soon as the change is in effect on this member.
+  /// Responds as soon as the change is in effect on this member.
   private void change(
       String certificate,
       UnaryCall<BindingResponse> call,

@@ -16,7 +16,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// The memory of the requests and the unsent answers of calls.
+/// The memory of the requests and the unsent responses of calls.
 final class CallMemoryTest {
   private final WiredClient client = new WiredClient();
 
@@ -32,7 +32,7 @@ final class CallMemoryTest {
     return served;
   }
 
-  /// Sends small answers while the call is ready, and returns their number.
+  /// Sends small responses while the call is ready, and returns their number.
   private static int fill(WiredClient.Served served) {
     int count = 0;
     for (; served.call.isReady(); count++) {

@@ -17,7 +17,7 @@ class ReadinessProperty {
   /// The initial window of HTTP/2.
   private static final int WINDOW_BYTES = 65_535;
 
-  /// Sends its answers as a watch does: until the call is not ready, and again at `onReady`.
+  /// Sends its responses as a watch does: until the call is not ready, and again at `onReady`.
   private static final class Sender {
     final Gen gen;
     final int stream;

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 
-/// The intended differences from the answers of etcd.
+/// The intended differences from the responses of etcd.
 final class Differences {
   private static final int FIELDS = 4;
 

@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Compares an answer with the recorded one, field by field.
+/// Compares a response with the recorded one, field by field.
 final class Expectation {
   private static final int SHOWN = 300;
 
@@ -23,7 +23,7 @@ final class Expectation {
   private final JsonObject step;
   private final Predicate<String> allowed;
 
-  /// `allowed` selects the paths at which the answer may differ.
+  /// `allowed` selects the paths at which the response may differ.
   Expectation(Variables variables, JsonObject step, Predicate<String> allowed) {
     this.variables = variables;
     this.step = step;

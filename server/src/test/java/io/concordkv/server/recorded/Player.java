@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Replays the gRPC steps of a scenario and compares the answers.
+/// Replays the gRPC steps of a scenario and compares the responses.
 final class Player {
   private static final long PATIENCE_MILLIS = 10_000;
 
@@ -110,7 +110,7 @@ final class Player {
     return Objects.requireNonNull(pending.get(name.getAsString()));
   }
 
-  /// Waits for the end of a call and checks its answers.
+  /// Waits for the end of a call and checks its responses.
   private void finish(PendingCall pending, JsonObject step) {
     var call = pending.call;
     var stream = pending.stream;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Replays every recorded scenario whose features are served, and expects the recorded answers.
+/// Replays every recorded scenario whose features are served, and expects the recorded responses.
 @Tag("scaled")
 @Tag("smoke")
 final class RecordedEtcdIT {

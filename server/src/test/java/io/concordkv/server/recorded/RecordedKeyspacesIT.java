@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Replays recorded scenarios in many keyspaces of one server, several at once. Each scenario has a
-/// keyspace of its own, and expects the answers of an etcd of its own.
+/// keyspace of its own, and expects the responses of an etcd of its own.
 final class RecordedKeyspacesIT {
   private static final Path RECORDED =
       Path.of(System.getProperty("concord.root", ".."), "server/src/test/resources/etcd-recorded");

@@ -1,5 +1,5 @@
 /// Replays requests that were recorded with a real etcd against this server, over real connections,
-/// and compares the answers.
+/// and compares the responses.
 @NullMarked
 package io.concordkv.server.recorded;
 

@@ -289,8 +289,8 @@ final class HealingPhases {
         await(() -> allIn(answered)), "I16 answers", () -> "only these answer: " + answered);
   }
 
-  /// Compares the nodes that answer: equal revisions must have equal hashes. With unbounded damage
-  /// (`beyond`), it is valid that no node answers.
+  /// Compares the nodes that response: equal revisions must have equal hashes. With unbounded
+  /// damage (`beyond`), it is valid that no node responds.
   void compareThoseThatAnswer() {
     var hashes = new TreeMap<String, KeyspaceHash>();
     cluster.serving().forEach(node -> hash(node, hashes));

@@ -15,7 +15,7 @@ public final class ReleasedData {
 
   private ReleasedData() {}
 
-  /// The text of a file that holds an expected answer.
+  /// The text of a file that holds an expected response.
   public static String text(String name) throws IOException {
     return Files.readString(FOLDER.resolve(name));
   }

@@ -30,7 +30,7 @@ final class QueuedCandidacy {
   private final long deadlineNanos;
   private long createRevision;
 
-  /// Revision of the answer that made this candidate the owner.
+  /// Revision of the response that made this candidate the owner.
   private long ownedRevision;
 
   private QueuedCandidacy(ConcordClient client, Lease lease, String name, Duration patience) {
@@ -104,7 +104,7 @@ final class QueuedCandidacy {
         new KvBatch().ifTrue(empty.build()).put(key, value, lease.id()).otherwise().get(key);
     var answer = untilAnswered(() -> client.kv().txn(batch));
     ownedRevision = answer.getHeader().getRevision();
-    // The key is there if the answer to an earlier attempt was lost.
+    // The key is there if the response to an earlier attempt was lost.
     var own = answer.getResponses(0).getResponseRange().getKvsList();
     if (!answer.getSucceeded() && own.isEmpty()) {
       throw timeout();
@@ -134,8 +134,8 @@ final class QueuedCandidacy {
     }
   }
 
-  /// Sends a request until an answer arrives or the lease is lost. The queue outlives elections and
-  /// restarts, and so does a waiting candidate.
+  /// Sends a request until a response arrives or the lease is lost. The queue outlives elections
+  /// and restarts, and so does a waiting candidate.
   private <A> A untilAnswered(Supplier<A> request) throws InterruptedException, TimeoutException {
     for (int retries = 0; ; retries++) {
       try {

@@ -41,7 +41,7 @@ public final class IndexClient {
     /// Sends a request and waits for its response.
     ///
     /// @param repeatable whether several members may execute the call
-    /// @param local whether a member without a leader can answer
+    /// @param local whether a member without a leader can respond
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable, boolean local);
   }
 

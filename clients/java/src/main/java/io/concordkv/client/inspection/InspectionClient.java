@@ -53,7 +53,7 @@ public final class InspectionClient {
 
   /// Internal: sends calls to any member, even one without a leader.
   public interface LeaderlessCalls {
-    /// Waits for the answer.
+    /// Waits for the response.
     ///
     /// @param repeatable whether several members may execute the call
     <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
@@ -64,7 +64,7 @@ public final class InspectionClient {
     this.calls = calls;
   }
 
-  /// The user and the keyspace of this client, and the member that answers.
+  /// The user and the keyspace of this client, and the member that responds.
   public DescribeSessionResponse session() {
     return read(
         InspectionGrpc.getDescribeSessionMethod(), DescribeSessionRequest.getDefaultInstance());

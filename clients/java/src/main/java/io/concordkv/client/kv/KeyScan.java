@@ -85,7 +85,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   /// Internal: reads the first page of all shards concurrently.
   ///
   /// @param shards the shards of a sharded keyspace that can have keys of the range
-  /// @param await waits for an answer
+  /// @param await waits for a response
   public KeyScan(
       List<ScannedShard> shards,
       Function<CompletableFuture<RangeResponse>, RangeResponse> await,

@@ -144,8 +144,8 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
       requireHeld(held);
     }
 
-    /// The watch of a holder reports a deletion late, and a short hold has none. Without an answer,
-    /// the lease decides.
+    /// The watch of a holder reports a deletion late, and a short hold has none. Without a
+    /// response, the lease decides.
     private boolean keyExists(HeldLock lock) {
       boolean interrupted = Thread.interrupted();
       try {

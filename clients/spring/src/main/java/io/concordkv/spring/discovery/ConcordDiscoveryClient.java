@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 
-/// Answers from a local copy. During an outage, its instances stay as they are.
+/// Responses from a local copy. During an outage, its instances stay as they are.
 
 final class ConcordDiscoveryClient implements DiscoveryClient, FollowedKeys, AutoCloseable {
   private final ConcordClient client;

@@ -2,7 +2,7 @@ package io.concordkv.spring.support;
 
 import java.util.Map;
 
-/// A bean that answers from local copies. The health reports those that are stale.
+/// A bean that responds from local copies. The health reports those that are stale.
 public interface FollowedKeys {
   /// Returns the reason of each stale copy, by its name.
   Map<String, RuntimeException> staleCopies();

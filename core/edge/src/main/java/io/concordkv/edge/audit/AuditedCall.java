@@ -41,7 +41,7 @@ public final class AuditedCall {
 
   private static final String DEFAULT = "default";
 
-  /// Limit of requests of a stream without an answer.
+  /// Limit of requests of a stream without a response.
   private static final int MAX_OPEN = 1000;
 
   private final AuditLog log;
@@ -138,7 +138,7 @@ public final class AuditedCall {
     }
   }
 
-  /// Whether no answer belongs to the request of a watch stream.
+  /// Whether no response belongs to the request of a watch stream.
   private static boolean asksForProgress(Message message) {
     var progress = message.getDescriptorForType().findFieldByName("progress_request");
     return progress != null && message.hasField(progress);
@@ -170,7 +170,7 @@ public final class AuditedCall {
     }
   }
 
-  /// Whether an answer of a stream belongs to a request. Events of a watch do not.
+  /// Whether a response of a stream belongs to a request. Events of a watch do not.
   private static boolean answers(Message message) {
     var type = message.getDescriptorForType();
     var created = type.findFieldByName("created");
@@ -195,10 +195,10 @@ public final class AuditedCall {
     }
   }
 
-  /// The client ended the call. Requests without an answer may have been executed.
+  /// The client ended the call. Requests without a response may have been executed.
   public synchronized void cancelled() {
     if (answered && call.getMethodDescriptor().getType().serverSendsOneMessage()) {
-      // A local caller may release the call between its only answer and its status.
+      // A local caller may release the call between its only response and its status.
       closed(Status.OK);
     }
     for (var request = open.poll(); request != null; request = open.poll()) {

@@ -11,7 +11,7 @@ import java.util.Map;
 /// The users of one call, by keyspace. They come from three sources: the checks of this member, the
 /// inner calls to other keyspaces, and the member that serves a call which is passed on.
 final class CallUsers {
-  /// A header of answers to another member. Each value is a keyspace, a blank, and its user.
+  /// A header of responses to another member. Each value is a keyspace, a blank, and its user.
   private static final Metadata.Key<byte[]> HEADER =
       Metadata.Key.of("concord-user-bin", Metadata.BINARY_BYTE_MARSHALLER);
 

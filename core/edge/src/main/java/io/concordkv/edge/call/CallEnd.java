@@ -70,7 +70,7 @@ public final class CallEnd {
     next.run();
   }
 
-  /// Called when gRPC has sent the whole answer or has discarded it.
+  /// Called when gRPC has sent the whole response or has discarded it.
   void closed() {
     synchronized (this) {
       if (closed) {

@@ -14,6 +14,6 @@ public interface CallObserver {
   /// @param request null if no report may contain any of it
   default void slow(String name, SlowRequest.Builder call, @Nullable Message request) {}
 
-  /// A replica has answered a call, or a commit has ended. This is on the path of each put.
+  /// A replica has responded to a call, or a commit has ended. This is on the path of each put.
   default void answered(String name, Message request, MessageLite answer) {}
 }

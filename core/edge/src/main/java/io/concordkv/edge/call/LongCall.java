@@ -9,7 +9,7 @@ import io.grpc.Status;
 
 /// A stream that stays open until the client, the node or the stopping server ends it.
 ///
-/// Requests arrive on an I/O thread, answers on the loop of the node, and the end on any thread.
+/// Requests arrive on an I/O thread, responds on the loop of the node, and the end on any thread.
 /// `this` guards their shared state.
 public abstract class LongCall<Q, A> extends ServerCall.Listener<ReceivedMessage<Q>>
     implements OpenStreams.Stream {
@@ -64,7 +64,7 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<ReceivedMessage
     call.request(1);
   }
 
-  /// Sends the response headers. Call it once, before the first answer.
+  /// Sends the response headers. Call it once, before the first response.
   protected final synchronized void open() {
     if (!ended) {
       call.sendHeaders(new Metadata());

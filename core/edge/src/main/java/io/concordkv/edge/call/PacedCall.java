@@ -6,8 +6,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusException;
 
-/// A stream whose answers come from virtual threads. These wait while the client does not read, so
-/// this process buffers few answers.
+/// A stream whose responses come from virtual threads. These wait while the client does not read,
+/// so this process buffers few responses.
 public abstract class PacedCall<Q, A> extends LongCall<Q, A> {
   /// The work of one virtual thread.
   protected interface Work {

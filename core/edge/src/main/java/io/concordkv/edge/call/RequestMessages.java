@@ -32,7 +32,7 @@ public final class RequestMessages {
     return (ReceivedMessage<?>) request;
   }
 
-  /// Returns an answer as a message, unless it is encoded and large.
+  /// Returns a response as a message, unless it is encoded and large.
   Object answer(MethodDescriptor<?, ?> method, Object answer) {
     if (answer instanceof byte[] encoded && encoded.length <= MAX_ANSWER_BYTES) {
       var own = Objects.requireNonNull(methods.find(method.getFullMethodName()));

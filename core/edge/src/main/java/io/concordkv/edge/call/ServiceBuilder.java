@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Builds a service definition from the description and the handler of each method. A method keeps
-/// its name and the encoding of its answers; [RequestParser] parses its requests.
+/// its name and the encoding of its responses; [RequestParser] parses its requests.
 public final class ServiceBuilder {
   private final ServerServiceDefinition.Builder service;
   private final LeaderRule leaderRule;

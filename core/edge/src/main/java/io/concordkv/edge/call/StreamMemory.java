@@ -8,8 +8,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 
-/// Admits a stream if there is memory for it. The stream holds it until its last answer has left. A
-/// stream with a single request also holds that request, and a copy of its keys.
+/// Admits a stream if there is memory for it. The stream holds it until its last response has left.
+/// A stream with a single request also holds that request, and a copy of its keys.
 record StreamMemory<Q, A>(MemoryAccount account, ServerCallHandler<ReceivedMessage<Q>, A> handler)
     implements ServerCallHandler<ReceivedMessage<Q>, A> {
   @Override

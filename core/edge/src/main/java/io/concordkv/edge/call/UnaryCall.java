@@ -86,7 +86,7 @@ public final class UnaryCall<A> extends Caller {
     return headers;
   }
 
-  /// The call of gRPC, for the description of its client. Answer through this object only.
+  /// The call of gRPC, for the description of its client. Respond through this object only.
   public ServerCall<?, A> serverCall() {
     return call;
   }
@@ -101,7 +101,7 @@ public final class UnaryCall<A> extends Caller {
     return call.getAuthority();
   }
 
-  /// Runs `task` if the client ends the call before its answer.
+  /// Runs `task` if the client ends the call before its response.
   public void whenCancelled(Runnable task) {
     end.then(task);
   }
@@ -201,12 +201,12 @@ public final class UnaryCall<A> extends Caller {
     return requestBytes;
   }
 
-  /// Runs `task` when the answer has left this process, or the call has ended without one.
+  /// Runs `task` when the response has left this process, or the call has ended without one.
   public void whenSent(Runnable task) {
     end.whenClosed(task);
   }
 
-  /// Returns the memory for an answer from several shards. It ends with the call.
+  /// Returns the memory for a response from several shards. It ends with the call.
   public AssembledAnswer assemble() {
     var assembled = new AssembledAnswer(memory.answers());
     whenSent(assembled::close);
@@ -237,8 +237,8 @@ public final class UnaryCall<A> extends Caller {
     return part != null;
   }
 
-  /// Counts a large answer until it has left. Answers with pairs are counted from their read on.
-  /// Returns false if it has refused the call.
+  /// Counts a large response until it has left. Responses with pairs are counted from their read
+  /// on. Returns false if it has refused the call.
   private boolean hold(MessageLite message) {
     long bytes = message.getSerializedSize();
     if (bytes <= AnswerMemory.SMALL_BYTES) {
@@ -358,7 +358,7 @@ public final class UnaryCall<A> extends Caller {
     node.inspect(() -> step, handle(this::attempt));
   }
 
-  /// Returns a reply that answers the call with the mapped result of the node.
+  /// Returns a reply that responds to the call with the mapped result of the node.
   public <T> Reply<T> reply(Function<T, A> map) {
     return handle(answer -> answer(map.apply(answer)));
   }

@@ -15,7 +15,7 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a method with one request and one answer.
+/// Runs a method with one request and one response.
 ///
 /// This is the hot path of the server. It replaces the stub of grpc-java: it needs no observer and
 /// no stream wrapper per call, and it can end a call with an unreadable request with a chosen
@@ -81,7 +81,7 @@ public final class UnaryMethod<Q extends Message, A>
     private @Nullable ReceivedMessage<Q> request;
     private boolean ended;
 
-    /// The memory of the request, from its admission until the answer has left.
+    /// The memory of the request, from its admission until the response has left.
     private @Nullable MemoryReservation open;
 
     Listener(ServerCall<ReceivedMessage<Q>, A> call, Metadata headers) {

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Answers calls of unknown methods. The texts are those of a server written in Go: some clients
-/// use them to tell an old server from a wrong method name.
+/// Responds to calls of unknown methods. The texts are those of a server written in Go: some
+/// clients use them to tell an old server from a wrong method name.
 public final class UnknownMethods extends HandlerRegistry {
   private static final MethodDescriptor.Marshaller<byte[]> NOTHING =
       new MethodDescriptor.Marshaller<>() {

@@ -77,12 +77,12 @@ public final class UnsentAnswers {
     return Math.clamp(limitBytes / (calls + 1), least, most);
   }
 
-  /// Adds an answer of `size` bytes to the unread ones of `call`.
+  /// Adds a response of `size` bytes to the unread ones of `call`.
   public void add(String keyspace, ServerCall<?, ?> call, long size) {
     replace(keyspace, call, 0, size);
   }
 
-  /// As [#add], for an answer that was added with `estimatedSize` before its encoding.
+  /// As [#add], for a response that was added with `estimatedSize` before its encoding.
   public synchronized void replace(
       String keyspace, ServerCall<?, ?> call, long estimatedSize, long size) {
     var backlog = backlogs.computeIfAbsent(keyspace, Backlog::new);
@@ -93,7 +93,7 @@ public final class UnsentAnswers {
     backlog.memory.release(freed);
   }
 
-  /// Removes all answers of `call`: its client has read them, or the call has ended.
+  /// Removes all responses of `call`: its client has read them, or the call has ended.
   public void remove(String keyspace, ServerCall<?, ?> call) {
     List<Runnable> resumed;
     synchronized (this) {

@@ -32,7 +32,7 @@ public final class WaitingCalls {
     this.streams = streams;
   }
 
-  /// The account for the threads and the answers of streams.
+  /// The account for the threads and the responses of streams.
   public MemoryAccount memory() {
     return memory;
   }

@@ -1,5 +1,6 @@
-/// The course of a gRPC call: its message is read, the rules admit it, and its answer is written.
-/// `UnaryMethod` runs the methods with one answer, and `OpenStreams` tracks the long-lived streams.
+/// The course of a gRPC call: its message is read, the rules admit it, and its response is written.
+/// `UnaryMethod` runs the methods with one response, and `OpenStreams` tracks the long-lived
+/// streams.
 ///
 /// A call passes these checks, in this order. `CheckOrderIT` compares the list with the code.
 ///

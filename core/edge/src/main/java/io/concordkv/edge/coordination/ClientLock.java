@@ -19,7 +19,7 @@ public final class ClientLock {
   }
 
   /// Waits until `lease` holds the lock, which then stays locked until its key is deleted or the
-  /// lease ends. A lease that holds it already gets the same answer again. If the wait fails, the
+  /// lease ends. A lease that holds it already gets the same response again. If the wait fails, the
   /// key is deleted.
   ///
   /// @param lease 0: a new lease of 60 seconds

@@ -21,7 +21,7 @@ final class WatchedEvents implements AutoCloseable {
     answers.send(WatchRequest.newBuilder().setCreateRequest(request).build());
   }
 
-  /// Waits for events. An answer without events means that the watch was interrupted, or its
+  /// Waits for events. A response without events means that the watch was interrupted, or its
   /// revision is compacted: the caller must read the keys again.
   WatchResponse next() throws StatusException {
     try {

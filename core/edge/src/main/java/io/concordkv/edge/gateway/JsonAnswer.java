@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Writes answers as JSON. A large answer leaves in parts, so that its text never is in memory as a
-/// whole.
+/// Writes responses as JSON. A large response leaves in parts, so that its text never is in memory
+/// as a whole.
 final class JsonAnswer implements Appendable {
   private static final int PART_CHARS = 64 << 10;
   private static final String HTML_CHARACTERS = "<>&='";
@@ -34,7 +34,7 @@ final class JsonAnswer implements Appendable {
     this.response = response;
   }
 
-  /// Sends the only answer.
+  /// Sends the only response.
   void only(Object message) throws IOException {
     PRINTER.appendTo((MessageOrBuilder) message, this);
     if (started) {
@@ -45,7 +45,7 @@ final class JsonAnswer implements Appendable {
     }
   }
 
-  /// Sends the next answer of a stream, as a line.
+  /// Sends the next response of a stream, as a line.
   void next(Object message) throws IOException {
     append("{\"result\":");
     PRINTER.appendTo((MessageOrBuilder) message, this);

@@ -30,7 +30,7 @@ public final class PassedHealth implements KeyspaceHealth {
   static void ask(LocalMethods methods, String name, Consumer<String> then) {
     var _ =
         Thread.startVirtualThread(() -> {
-          // Later checks wait for this answer.
+          // Later checks wait for this response.
           var problem = "the check failed: see the log";
           try {
             problem = problem(methods, name);

@@ -85,7 +85,7 @@ public final class StoreHealth implements KeyspaceHealth {
     };
   }
 
-  /// A node with damage that it cannot repair stops. A node that answers is still repairing it.
+  /// A node with damage that it cannot repair stops. A node that responds is still repairing it.
   private static String corruption(NodeStatus status) {
     return status.alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT)
         ? "alarm activated: CORRUPT"

@@ -1,5 +1,5 @@
 /// The checks behind `/health`, `/livez` and `/readyz`. A replica runs them, so each member gives
-/// the same answer for a keyspace.
+/// the same response for a keyspace.
 ///
 /// This package is internal.
 @NullMarked

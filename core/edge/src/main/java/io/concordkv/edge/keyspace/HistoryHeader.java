@@ -8,8 +8,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import org.jspecify.annotations.Nullable;
 
-/// Names the history of a keyspace in its answers. A client that meets another history must not use
-/// its revisions there. Any thread may call it.
+/// Names the history of a keyspace in its responses. A client that meets another history must not
+/// use its revisions there. Any thread may call it.
 public final class HistoryHeader {
   public static final String NAME = "concord-history";
 

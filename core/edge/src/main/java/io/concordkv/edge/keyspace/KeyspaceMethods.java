@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 public final class KeyspaceMethods {
   /// Finds the methods of one keyspace.
   public interface Search {
-    /// @param found gets the methods, which take encoded requests and answer with messages
+    /// @param found gets the methods, which take encoded requests and respond with messages
     /// @param refused gets the error if there is no such keyspace
     void find(String name, Consumer<LocalMethods> found, Consumer<ConcordException> refused);
 

@@ -7,9 +7,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
-/// Adds the id of this member to the answers of a sharded keyspace. A client learns from the header
-/// that the keyspace is sharded, and which member is behind an endpoint. So it can send calls to
-/// the member with the shard.
+/// Adds the id of this member to the responses of a sharded keyspace. A client learns from the
+/// header that the keyspace is sharded, and which member is behind an endpoint. So it can send
+/// calls to the member with the shard.
 public final class MemberHeader implements ServerInterceptor {
   private static final Metadata.Key<String> HEADER =
       Metadata.Key.of("concord-member", Metadata.ASCII_STRING_MARSHALLER);

@@ -8,7 +8,7 @@ import io.grpc.ServerCall;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Repeats a received call at one other member, which answers for itself alone. The call has the
+/// Repeats a received call at one other member, which responds for itself alone. The call has the
 /// token or the certificate of its client, so that member checks the permission itself.
 ///
 /// The header `concord-asked-member` has the id of that member. A client URL can lead to another

@@ -79,7 +79,7 @@ public final class RequestProxy implements MetricSource {
 
   /// Returns the methods of `services`. Each passes its calls on to one of `nodes`.
   ///
-  /// @param raw whether answers stay encoded; otherwise they are messages, as the JSON gateway
+  /// @param raw whether responses stay encoded; otherwise they are messages, as the JSON gateway
   ///   needs them
   public LocalMethods methods(
       Collection<ServerServiceDefinition> services,
@@ -121,7 +121,7 @@ public final class RequestProxy implements MetricSource {
     return audited.apply(definition.build(), keyspace);
   }
 
-  /// As [#passedOn(MethodDescriptor, String, Supplier)], with answers as messages.
+  /// As [#passedOn(MethodDescriptor, String, Supplier)], with responses as messages.
   private <A> ServerMethodDefinition<byte[], A> withMessages(
       ServerMethodDefinition<?, A> method, String keyspace, Supplier<ReplicaChoice> choice) {
     var descriptor = method.getMethodDescriptor();

@@ -30,7 +30,7 @@ public final class CallGroup {
     this.context = context;
   }
 
-  /// Sends a request whose one answer goes to `answer`. Returns at once. After [#end], the call
+  /// Sends a request whose one response goes to `answer`. Returns at once. After [#end], the call
   /// fails with `CANCELLED`.
   public <A> void send(
       LocalMethods methods,
@@ -50,7 +50,7 @@ public final class CallGroup {
     });
   }
 
-  /// Starts a call whose answers a thread waits for. Close the result.
+  /// Starts a call whose responses a thread waits for. Close the result.
   ///
   /// @param request the first request; null: a stream sends it later
   /// @throws StatusException the reason of [#end], if the group has ended

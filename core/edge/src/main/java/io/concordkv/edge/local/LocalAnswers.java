@@ -15,8 +15,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The answers of one local call. A thread takes them one by one, and waits for each. The call
-/// pauses while an answer waits here, and keeps the memory of an answer until the thread asks for
+/// The responses of one local call. A thread takes them one by one, and waits for each. The call
+/// pauses while a response waits here, and keeps the memory of a response until the thread asks for
 /// the next one. Close it to release the call.
 public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
   private final BlockingQueue<Object> arrived = new LinkedBlockingQueue<>();
@@ -27,7 +27,7 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
   /// The call, or null before its start.
   private @Nullable LocalCall<?, ?> call;
 
-  /// Whether the reading thread has had an answer.
+  /// Whether the reading thread has had a response.
   private boolean taken;
 
   private boolean closed;
@@ -88,7 +88,7 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
     started().halfClose();
   }
 
-  /// Returns the next answer, or throws the status of the call if it has ended.
+  /// Returns the next response, or throws the status of the call if it has ended.
   public <A> A next(MethodDescriptor<?, A> method) throws StatusException {
     @SuppressWarnings("unchecked") // The method of this name sends these messages.
     var answer = (A) next();

@@ -22,15 +22,15 @@ import org.slf4j.LoggerFactory;
 /// The listener of the method gets its events one at a time, as from the network: each event runs
 /// on the thread that caused it, or on the one that runs the event before it.
 public final class LocalCall<Q, A> extends ServerCall<Q, A> {
-  /// Gets the answers of a call, in order. Its methods must not block.
+  /// Gets the responses of a call, in order. Its methods must not block.
   public interface Receiver {
     /// `answer` is a protobuf message.
     void message(Object answer);
 
-    /// Called once, last. Run `sent` when the answers need no more memory in this process.
+    /// Called once, last. Run `sent` when the responses need no more memory in this process.
     void closed(Status status, Runnable sent);
 
-    /// Whether the receiver wants more answers now. After `false`, it calls [#drained()] once it
+    /// Whether the receiver wants more responses now. After `false`, it calls [#drained()] once it
     /// does.
     boolean ready();
 
@@ -103,7 +103,7 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
     });
   }
 
-  /// Tells the method that the receiver wants more answers.
+  /// Tells the method that the receiver wants more responses.
   public void drained() {
     event(() -> {
       if (!ended) {

@@ -50,7 +50,7 @@ public final class LocalMethods {
     return changed;
   }
 
-  /// Starts a call. Answers go to `receiver`.
+  /// Starts a call. Responses go to `receiver`.
   ///
   /// @param headers the metadata of the call, for example the token of the user
   /// @param attributes the connection of the user

@@ -13,14 +13,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Waits for answers of the node, on a virtual thread.
+/// Waits for responses of the node, on a virtual thread.
 ///
 /// @param cancelled ends a wait
-/// @param whenSent takes the task that frees the memory of an answer
+/// @param whenSent takes the task that frees the memory of a response
 public record NodeAnswers(Caller caller, BooleanSupplier cancelled, Consumer<Runnable> whenSent) {
   private static final long CHECK_MILLIS = 200;
 
-  /// The node has shorter limits of its own, but a stopped one never answers.
+  /// The node has shorter limits of its own, but a stopped one never responds.
   private static final long PATIENCE_MILLIS = 60_000;
 
   /// Waits at most a minute for a request of the cluster itself, which no caller can cancel.

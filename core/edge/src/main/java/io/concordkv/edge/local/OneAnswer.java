@@ -4,7 +4,7 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Receives the answer of a call with one answer.
+/// Receives the response of a call with one response.
 public final class OneAnswer<A> implements LocalCall.Receiver {
   private final Consumer<A> done;
   private final Consumer<Status> failed;
@@ -13,13 +13,13 @@ public final class OneAnswer<A> implements LocalCall.Receiver {
   /// The response, between its arrival and the end of the call; otherwise null.
   private @Nullable Object answer;
 
-  /// @param done gets the answer
+  /// @param done gets the response
   /// @param failed gets the status of a call without one
   public OneAnswer(Consumer<A> done, Consumer<Status> failed) {
     this(done, failed, Runnable::run);
   }
 
-  /// @param whenSent runs a task when the answer needs no more memory
+  /// @param whenSent runs a task when the response needs no more memory
   public OneAnswer(Consumer<A> done, Consumer<Status> failed, Consumer<Runnable> whenSent) {
     this.whenSent = whenSent;
     this.done = done;

@@ -20,10 +20,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The memory of an answer that is made of the answers of several shards. Any thread may call it.
+/// The memory of a response that is made of the responses of several shards. Any thread may call
+/// it.
 ///
 /// 1. Each request to a shard has a [Part]. A replica in this process sizes it before it reads; the
-///    answer of another member counts while it arrives.
+///    response of another member counts while it arrives.
 /// 2. A part that finds no memory fails at once, since the call holds other parts.
 /// 3. The call then returns all its memory, waits for a larger reservation, and reads again
 ///    ([#awaitRetry]).
@@ -35,7 +36,7 @@ public final class AssembledAnswer implements AutoCloseable {
 
   private static final Attributes.Key<Part> PART = Attributes.Key.create("io.concordkv.part");
 
-  /// Factor of the next reservation. The size of the whole answer is unknown.
+  /// Factor of the next reservation. The size of the whole response is unknown.
   private static final int GROWTH = 3;
 
   /// Time limit for all waits of a call.
@@ -47,7 +48,7 @@ public final class AssembledAnswer implements AutoCloseable {
   /// The memory of the current attempt.
   private MemoryReservation reservation;
 
-  /// The reservation, and the size of a small answer.
+  /// The reservation, and the size of a small response.
   private long availableBytes = AnswerMemory.SMALL_BYTES;
 
   /// The size of all parts, with those that were refused.
@@ -75,7 +76,7 @@ public final class AssembledAnswer implements AutoCloseable {
     reservation.cancelWith(task);
   }
 
-  /// The memory of one answer of a shard.
+  /// The memory of one response of a shard.
   public final class Part {
     private final int ownRound;
     private final long mostBytes;
@@ -99,14 +100,14 @@ public final class AssembledAnswer implements AutoCloseable {
       change(now);
     }
 
-    /// Sets the size to that of the answer that has arrived.
+    /// Sets the size to that of the response that has arrived.
     ///
     /// @throws ConcordException if the memory is not free
     public void keep(Object answer) {
       change(((MessageLite) answer).getSerializedSize() + (long) PAIR_BYTES * pairs(answer));
     }
 
-    /// The call no longer needs the answer.
+    /// The call no longer needs the response.
     public void release() {
       change(0);
     }
@@ -124,7 +125,7 @@ public final class AssembledAnswer implements AutoCloseable {
     }
   }
 
-  /// The part for the answer of a call; null if the call belongs to no assembled answer.
+  /// The part for the response of a call; null if the call belongs to no assembled response.
   public static @Nullable Part part(Attributes attributes) {
     return attributes.get(PART);
   }
@@ -134,7 +135,7 @@ public final class AssembledAnswer implements AutoCloseable {
     return part(Long.MAX_VALUE);
   }
 
-  /// As [#part()]. An answer above `mostBytes` fails with `ANSWER_TOO_LARGE`.
+  /// As [#part()]. A response above `mostBytes` fails with `ANSWER_TOO_LARGE`.
   public synchronized Part part(long mostBytes) {
     return new Part(round, mostBytes);
   }
@@ -233,7 +234,7 @@ public final class AssembledAnswer implements AutoCloseable {
     }
   }
 
-  /// Call it when the answer has left the process.
+  /// Call it when the response has left the process.
   @Override
   public synchronized void close() {
     closed = true;

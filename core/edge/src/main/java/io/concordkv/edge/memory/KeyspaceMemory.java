@@ -10,7 +10,7 @@ import io.grpc.Metadata;
 
 /// The accounts from which the calls to one keyspace reserve. Any thread may call it.
 public final class KeyspaceMemory {
-  /// Estimated memory of a call without its headers and its request, with a small answer.
+  /// Estimated memory of a call without its headers and its request, with a small response.
   public static final long CALL_BYTES = 8 << 10;
 
   /// The same for an idle stream, and for a virtual thread that waits.

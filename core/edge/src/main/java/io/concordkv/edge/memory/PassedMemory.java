@@ -26,12 +26,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The memory of a call that another member serves: the call, its request, and each answer from its
-/// first byte until the client has it.
+/// The memory of a call that another member serves: the call, its request, and each response from
+/// its first byte until the client has it.
 ///
-/// The size of an answer is unknown before it arrives, so the call cannot wait. It ends if the
-/// memory is not free: a read is refused, a change loses its answer, and a watch breaks off, which
-/// its client continues.
+/// The size of a response is unknown before it arrives, so the call cannot wait. It ends if the
+/// memory is not free: a read is refused, a change loses its response, and a watch breaks off,
+/// which its client continues.
 public final class PassedMemory<A> {
   /// The time after which the window of a stream counts as full.
   private static final Executor LATER =
@@ -48,7 +48,7 @@ public final class PassedMemory<A> {
   private final MemoryReservation answer;
   private final AssembledAnswer.@Nullable Part part;
 
-  /// A parsed answer is a second copy.
+  /// A parsed response is a second copy.
   private final int copies;
 
   // Guarded by `this`.
@@ -75,7 +75,7 @@ public final class PassedMemory<A> {
   /// The error for lack of memory, or null.
   private volatile @Nullable Status refusal;
 
-  /// @param raw whether answers stay encoded
+  /// @param raw whether responses stay encoded
   public PassedMemory(
       KeyspaceMemory memory,
       MethodDescriptor<byte[], A> method,
@@ -161,7 +161,8 @@ public final class PassedMemory<A> {
         refuse(ErrorStatuses.of(e));
       }
     } else if (arrivingBytes > AnswerMemory.SMALL_BYTES) {
-      // Interleaved answers keep each other's network buffers alive. One large answer still fits.
+      // Interleaved responses keep each other's network buffers alive. One large response still
+      // fits.
       long pinnedBytes =
           Math.min(PINNED_COPIES * arrivingBytes / copies, answerAccount.limitBytes() / 2);
       hold(Math.max(arrivingBytes, pinnedBytes) - answer.bytes());

@@ -10,7 +10,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 
 /// Ends calls for the circuit breaker. Unlike other statuses, theirs does not wait for unsent
-/// answers: the transport discards these, also after an earlier status, and cancels the call.
+/// responses: the transport discards these, also after an earlier status, and cancels the call.
 public final class ShedCalls {
   /// It passes the wrappers of a call with the trailers, and is never sent.
   private static final Metadata.Key<String> MARK =

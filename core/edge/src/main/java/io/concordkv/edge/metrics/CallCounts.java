@@ -179,7 +179,7 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
     return sum(chosen, method -> method.receivedBytes);
   }
 
-  /// The size of all answers of the chosen methods.
+  /// The size of all responses of the chosen methods.
   public long sentBytes(Predicate<String> chosen) {
     return sum(chosen, method -> method.sentBytes);
   }

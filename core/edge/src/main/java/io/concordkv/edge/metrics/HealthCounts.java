@@ -14,7 +14,7 @@ public final class HealthCounts implements MetricSource {
   /// The last result of each check, by its labels.
   private final Map<List<String>, Boolean> latest = new ConcurrentHashMap<>();
 
-  /// Counts an answer of `/health`.
+  /// Counts a response of `/health`.
   public void health(boolean healthy) {
     (healthy ? successes : failures).increment();
   }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
-/// Answers `ListKeys` over several shards, without reading the rows before the page. It blocks.
+/// Responds to `ListKeys` over several shards, without reading the rows before the page. It blocks.
 ///
 /// A key is in one shard, but a folder may be in all. So the position of a name is the sum of its
 /// positions in the shards, minus the extra copies of the folders before it.
@@ -34,14 +34,14 @@ final class MergedListing {
   /// The search ends at most this many rows before the page.
   private static final int NEAR = 200;
 
-  /// Only concurrent writes can make a search so long. The answer then has another position.
+  /// Only concurrent writes can make a search so long. The response then has another position.
   private static final int MAX_ROUNDS = 200;
 
   private static final Comparator<ByteString> BY_BYTES =
       ByteString.unsignedLexicographicalComparator();
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  /// Sends one request to several shards, and returns their answers in this order.
+  /// Sends one request to several shards, and returns their responses in this order.
   interface Shards {
     List<ListKeysResponse> ask(List<Long> shards, ListKeysRequest request) throws StatusException;
   }
@@ -66,7 +66,7 @@ final class MergedListing {
     start = request.getStart();
   }
 
-  /// Reads the listing. All answers of the shards count in `memory` until the call ends.
+  /// Reads the listing. All responses of the shards count in `memory` until the call ends.
   static ListKeysResponse read(
       ShardRequests requests, List<Long> shards, ListKeysRequest request, AssembledAnswer memory)
       throws StatusException {

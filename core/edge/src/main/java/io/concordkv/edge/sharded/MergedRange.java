@@ -15,8 +15,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/// Answers a range request over several shards, with the limits and sort orders of etcd. The header
-/// has no revision, since each shard has its own.
+/// Responds to a range request over several shards, with the limits and sort orders of etcd. The
+/// header has no revision, since each shard has its own.
 ///
 /// | order | way |
 /// |---|---|
@@ -132,7 +132,7 @@ public final class MergedRange {
     return pairs;
   }
 
-  /// Sends the request to all shards, and returns the pairs of all answers.
+  /// Sends the request to all shards, and returns the pairs of all responses.
   private List<KeyValue> readAll() throws StatusException {
     var pairs = new ArrayList<KeyValue>();
     var reads = new ArrayList<ShardRead>();

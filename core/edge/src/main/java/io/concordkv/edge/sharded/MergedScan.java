@@ -187,7 +187,7 @@ final class MergedScan implements AutoCloseable {
             request.toBuilder()
                 .setKey(page.getLast().getKey().concat(ZERO))
                 .setLimit(sizeAfter(next))
-                // Another member may answer, whose state is not yet at this revision.
+                // Another member may respond, whose state is not yet at this revision.
                 .setSerializable(false)
                 .build();
       }

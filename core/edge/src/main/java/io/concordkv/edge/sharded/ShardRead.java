@@ -8,8 +8,8 @@ import io.grpc.StatusException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Sends range requests to one shard, one after the other. Sending does not wait for the answer, so
-/// several shards can read at the same time.
+/// Sends range requests to one shard, one after the other. Sending does not wait for the response,
+/// so several shards can read at the same time.
 final class ShardRead implements AutoCloseable {
   private final ShardRequests requests;
   private final long shard;
@@ -33,7 +33,7 @@ final class ShardRead implements AutoCloseable {
     attempts = new SplitRetries(requests);
   }
 
-  /// @param memory has the answer
+  /// @param memory has the response
   void send(RangeRequest next, AssembledAnswer.Part memory) {
     close();
     part = memory;
@@ -46,7 +46,7 @@ final class ShardRead implements AutoCloseable {
     }
   }
 
-  /// Waits for the answer to the last request.
+  /// Waits for the response to the last request.
   RangeResponse receive() throws StatusException {
     while (true) {
       try {

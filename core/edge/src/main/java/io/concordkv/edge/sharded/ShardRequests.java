@@ -71,7 +71,7 @@ public final class ShardRequests {
       this.method = method;
     }
 
-    /// Returns the next answer, or throws the status of the request if it has ended.
+    /// Returns the next response, or throws the status of the request if it has ended.
     public A next() throws StatusException {
       var next = answers.next(method);
       if (part != null) {
@@ -114,7 +114,7 @@ public final class ShardRequests {
     return copy;
   }
 
-  /// Sends a request with one answer. Returns at once.
+  /// Sends a request with one response. Returns at once.
   public <A> void pass(
       long shard,
       MethodDescriptor<?, A> method,
@@ -124,7 +124,7 @@ public final class ShardRequests {
     pass(shard, method, request, new OneAnswer<>(done, failed));
   }
 
-  /// Sends a request whose one answer goes to `answer`. Returns at once.
+  /// Sends a request whose one response goes to `answer`. Returns at once.
   public <A> void pass(
       long shard, MethodDescriptor<?, A> method, MessageLite request, OneAnswer<A> answer) {
     methods.find(
@@ -133,13 +133,13 @@ public final class ShardRequests {
         refused -> answer.closed(ErrorStatuses.of(refused), () -> {}));
   }
 
-  /// Sends a request and returns without its answers. Close the result.
+  /// Sends a request and returns without its responses. Close the result.
   public <A> Answers<A> start(long shard, MethodDescriptor<?, A> method, MessageLite request)
       throws StatusException {
     return start(ShardName.of(keyspace, shard), method, request, null);
   }
 
-  /// As [#start(long, MethodDescriptor, MessageLite)], for a part of an assembled answer.
+  /// As [#start(long, MethodDescriptor, MessageLite)], for a part of an assembled response.
   <A> Answers<A> start(
       long shard, MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer.Part part)
       throws StatusException {
@@ -155,7 +155,7 @@ public final class ShardRequests {
     return new Answers<>(method, null, calls.open(found, method, sent, connection, null));
   }
 
-  /// Sends a request to the whole keyspace, which finds its shards, and waits for the answer.
+  /// Sends a request to the whole keyspace, which finds its shards, and waits for the response.
   public <A> A callKeyspace(
       MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer.Part part)
       throws StatusException {
@@ -183,14 +183,14 @@ public final class ShardRequests {
         method, part, calls.open(find(name), method, headers(), attributes, request));
   }
 
-  /// Sends the same request to several shards, and returns their small answers in this order.
+  /// Sends the same request to several shards, and returns their small responses in this order.
   /// Blocks, so use it on a virtual thread.
   public <A> List<A> all(List<Long> shards, MethodDescriptor<?, A> method, MessageLite request)
       throws StatusException {
     return all(shards, method, request, null);
   }
 
-  /// As [#all(List, MethodDescriptor, MessageLite)], for answers that count in `memory`.
+  /// As [#all(List, MethodDescriptor, MessageLite)], for responses that count in `memory`.
   <A> List<A> all(
       List<Long> shards,
       MethodDescriptor<?, A> method,
@@ -241,7 +241,7 @@ public final class ShardRequests {
     return found.isEmpty() ? List.of(shard) : found.stream().map(ShardDescriptor::id).toList();
   }
 
-  /// Executes a request once in each shard, or in its descendants. The answers have any order.
+  /// Executes a request once in each shard, or in its descendants. The responses have any order.
   <A> List<A> each(
       List<Long> shards, MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer memory)
       throws StatusException {
@@ -255,7 +255,7 @@ public final class ShardRequests {
         });
   }
 
-  /// As [#each(List, MethodDescriptor, MessageLite, AssembledAnswer)], without the answers of the
+  /// As [#each(List, MethodDescriptor, MessageLite, AssembledAnswer)], without the responses of the
   /// shards whose failures `failures` has taken.
   <A> List<A> each(
       List<Long> shards,

@@ -48,7 +48,7 @@ import io.grpc.StatusException;
 import java.util.List;
 
 /// Reads and writes of a sharded keyspace. A request for one shard passes to that shard, whose
-/// answer has its revision. Other requests merge the answers of all their shards.
+/// response has its revision. Other requests merge the responses of all their shards.
 public final class ShardedKvService {
   private static final String NO_COMPACTION =
       "each shard has revisions of its own. `concord keyspace compact NAME` deletes the history of"

@@ -144,7 +144,7 @@ public final class ShardedLeaseService {
   }
 
   /// A stream of renewals. Several run at once, so that a shard without a leader does not let the
-  /// leases of other shards expire. Clients match the answers by their ids.
+  /// leases of other shards expire. Clients match the responses by their ids.
   private final class Renewals extends PacedCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
     private static final int MAX_OPEN = 16;
 
@@ -175,7 +175,7 @@ public final class ShardedLeaseService {
       }
     }
 
-    /// The call to the shard counts the memory of this thread, so it lasts until the answer has
+    /// The call to the shard counts the memory of this thread, so it lasts until the response has
     /// left. Returns whether the stream had stopped reading requests.
     private boolean renew(LeaseKeepAliveRequest request) throws StatusException {
       try (var answers =

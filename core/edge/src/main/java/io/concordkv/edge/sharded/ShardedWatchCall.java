@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /// One watch stream of etcd on a sharded keyspace.
 ///
-/// A watch in one shard gets all answers of this shard, with its revisions. A watch over several
-/// shards gets their events in the order of each shard. Its answers have no revision to continue
+/// A watch in one shard gets all responses of this shard, with its revisions. A watch over several
+/// shards gets their events in the order of each shard. Its responses have no revision to continue
 /// from: after a lost connection, etcd's clients send the revision of the last event, and the
 /// keyspace refuses it. So they report an error instead of missing events.
 ///
@@ -98,7 +98,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
         };
     start(() -> {
       work.run();
-      // Requests have answers, so a client that does not read cannot send more of them.
+      // Requests have responses, so a client that does not read cannot send more of them.
       awaitRoom();
       next();
     });
@@ -224,7 +224,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
       single = shards.size() == 1;
     }
 
-    /// Returns when the client has the first answer.
+    /// Returns when the client has the first response.
     void begin(WatchCreateRequest request) throws StatusException {
       requests.checkAccess();
 
@@ -254,7 +254,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
       if (response.getCanceled()) {
         end(response);
       } else if (response.getCreated()) {
-        // The client must miss no event after this answer, and get none before it.
+        // The client must miss no event after this response, and get none before it.
         if (missing.decrementAndGet() == 0) {
           var all = WatchResponse.newBuilder().setHeader(CREATED).setCreated(true).build();
           pass(single ? response : all);
@@ -268,7 +268,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
       } else if (single) {
         withhold(response);
       } else if (response.getEventsCount() > 0) {
-        // The Go client of etcd crashes at an answer without a header.
+        // The Go client of etcd crashes at a response without a header.
         pass(
             response.toBuilder()
                 .setHeader(ResponseHeader.getDefaultInstance())
@@ -315,7 +315,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
       awaitRoom();
     }
 
-    /// Ends the watch with its last answer.
+    /// Ends the watch with its last response.
     private void end(WatchResponse last) {
       synchronized (this) {
         if (canceled) {

@@ -1,5 +1,5 @@
 /// Serves the calls to sharded keyspaces: finds the shards of the keys, sends each shard its part,
-/// and merges the answers.
+/// and merges the responses.
 ///
 /// This package is internal.
 @NullMarked

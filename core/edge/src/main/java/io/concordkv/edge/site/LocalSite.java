@@ -39,7 +39,7 @@ public final class LocalSite implements ServerInterceptor, ServerFeature {
     });
   }
 
-  /// Names the datacenter in the answers to health checks, with which clients choose a member.
+  /// Names the datacenter in the responses to health checks, with which clients choose a member.
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -51,7 +51,7 @@ public final class LocalSite implements ServerInterceptor, ServerFeature {
         new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
           @Override
           public void sendHeaders(Metadata sent) {
-            // Another member may have answered the call.
+            // Another member may have responded to the call.
             sent.discardAll(HEADER);
             sent.put(HEADER, name.getBytes(StandardCharsets.UTF_8));
             super.sendHeaders(sent);

@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 /// A client behind a load balancer reaches the other cluster only with a new connection. So all
 /// connections end when this cluster gives up its role, and later each one with a refused call.
 public final class PrimaryGate implements ServerInterceptor, ServerFeature {
-  /// In answers to health checks: the generation of a primary, or 0 in a cluster that is none. A
-  /// detached cluster keeps its generation, since its clients refuse an answer without one.
+  /// In responses to health checks: the generation of a primary, or 0 in a cluster that is none. A
+  /// detached cluster keeps its generation, since its clients refuse a response without one.
   private static final Metadata.Key<String> GENERATION =
       Metadata.Key.of("concord-generation", Metadata.ASCII_STRING_MARSHALLER);
 

@@ -7,7 +7,7 @@ public enum MethodTrait {
   WAITS,
   /// A call renews leases. It has memory of its own: too many watches must not end the leases.
   RENEWS_LEASES,
-  /// The handler reserves the memory of the answer while it reads.
+  /// The handler reserves the memory of the response while it reads.
   RESERVES_ANSWER,
   /// Parts of the request name their keyspace in a field `keyspace`. Each part has its own entry in
   /// the audit log, and the exclusive port of a keyspace refuses other names.

@@ -94,7 +94,7 @@ public final class KeyspaceCalls {
     return name.isEmpty() ? selected : name;
   }
 
-  /// Calls a method of a keyspace. `done` gets the answer, unless a call has failed before.
+  /// Calls a method of a keyspace. `done` gets the response, unless a call has failed before.
   ///
   /// @param shard the shard that gets the call; [ShardQueries#ONLY]: the only one
   public <A> void call(
@@ -117,7 +117,7 @@ public final class KeyspaceCalls {
         granted -> done.accept(granted.getID()));
   }
 
-  /// As [#call(String, long, MethodDescriptor, MessageLite, Consumer)], for a part of an answer.
+  /// As [#call(String, long, MethodDescriptor, MessageLite, Consumer)], for a part of a response.
   <A> void read(
       String keyspace,
       long shard,
@@ -222,7 +222,7 @@ public final class KeyspaceCalls {
     }
   }
 
-  /// Ends all calls. Their answers are ignored. Returns false if they have ended before.
+  /// Ends all calls. Their responses are ignored. Returns false if they have ended before.
   public boolean end() {
     return calls.end(Status.CANCELLED);
   }

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /// The read that a request for locks contains. It begins when the transaction has its locks. If it
-/// fails, the answer has no results, and the client reads again: it must learn that it has locks.
+/// fails, the response has no results, and the client reads again: it must learn that it has locks.
 /// So this read does not wait for memory either.
 public final class LockedRead {
   private final StoreGateway gateway;
@@ -28,7 +28,7 @@ public final class LockedRead {
   ///
   /// @param calls creates the calls of the read from a receiver of failures
   /// @param operations maximum number of ranges in one call to a shard
-  /// @param done gets the answer
+  /// @param done gets the response
   public LockedRead(
       StoreGateway gateway,
       Function<Consumer<Status>, KeyspaceCalls> calls,

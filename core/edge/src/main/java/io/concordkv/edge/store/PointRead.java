@@ -49,7 +49,7 @@ public final class PointRead {
   /// Maximum number of times that the read starts.
   private static final int MAX_ROUNDS = 5;
 
-  /// Estimated memory of the requests, answers and versions for one range in one shard.
+  /// Estimated memory of the requests, responds and versions for one range in one shard.
   private static final int QUERY_BYTES = 512;
 
   private static final Status ALWAYS_CHANGED =

@@ -84,8 +84,8 @@ final class RangeReading {
             .build());
   }
 
-  /// Takes the answers to the latest requests of this range from `answers`. Adds requests to `next`
-  /// if the result needs more keys.
+  /// Takes the responses to the latest requests of this range from `answers`. Adds requests to
+  /// `next` if the result needs more keys.
   void receive(Iterable<RangeResponse> answers, ShardQueries next) {
     var each = answers.iterator();
     parts.stream().filter(part -> part.asked).forEach(part -> part.answer = each.next());
@@ -98,7 +98,7 @@ final class RangeReading {
     }
   }
 
-  /// The number of answers that [#receive] takes.
+  /// The number of responses that [#receive] takes.
   int asked() {
     return (int) parts.stream().filter(part -> part.asked).count();
   }

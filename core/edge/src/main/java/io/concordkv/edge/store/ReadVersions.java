@@ -26,7 +26,7 @@ final class ReadVersions {
     return part.build();
   }
 
-  /// The request whose answer shows whether the version is still true.
+  /// The request whose response shows whether the version is still true.
   static RangeRequest check(ReadVersion version) {
     var range = version.getRange();
     var request = RangeRequest.newBuilder().setKey(range.getKey()).setKeysOnly(true);

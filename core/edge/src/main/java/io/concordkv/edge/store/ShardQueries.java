@@ -47,7 +47,7 @@ final class ShardQueries {
     requests.add(revision == 0 ? request : request.toBuilder().setRevision(revision).build());
   }
 
-  /// The answers may miss the latest changes.
+  /// The responses may miss the latest changes.
   void acceptOlderState() {
     requests.replaceAll(request -> request.toBuilder().setSerializable(true).build());
   }
@@ -56,7 +56,7 @@ final class ShardQueries {
     return requests.isEmpty();
   }
 
-  /// Sends the requests. `all` gets the answers in the order of the requests.
+  /// Sends the requests. `all` gets the responses in the order of the requests.
   void send(KeyspaceCalls calls, AssembledAnswer memory, Consumer<List<RangeResponse>> all) {
     var parts = parts();
     var answers = new RangeResponse[requests.size()];

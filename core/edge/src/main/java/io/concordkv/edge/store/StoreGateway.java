@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 /// 1. Each keyspace proves the user of its part.
 /// 2. The node commits all parts. Every replica checks the permissions of that user.
 public final class StoreGateway {
-  /// Creates the reply to the node from a function that maps its result to the answer of a call.
+  /// Creates the reply to the node from a function that maps its result to the response of a call.
   public interface Replies<A> {
     <T> Reply<T> of(Function<T, A> map);
   }
@@ -120,7 +120,7 @@ public final class StoreGateway {
   /// Commits a request. `calls` ends with the user's call.
   ///
   /// @param header the idempotency key in the call's header
-  /// @param timeoutMillis the time until the client needs the answer
+  /// @param timeoutMillis the time until the client needs the response
   /// @throws ConcordException if the request is invalid or exceeds a limit
   public void commit(
       CommitRequest received,
@@ -221,7 +221,7 @@ public final class StoreGateway {
 
   /// Locks keys for a transaction. `calls` ends with the user's call.
   ///
-  /// @param timeoutMillis the time until the client needs the answer
+  /// @param timeoutMillis the time until the client needs the response
   /// @param reply gets the rank of the transaction
   /// @throws ConcordException if the request is invalid or exceeds a limit
   public void lock(
@@ -436,7 +436,7 @@ public final class StoreGateway {
     }
   }
 
-  /// A keyspace may be dropped while the others answer. Its user must not act in a new one of the
+  /// A keyspace may be dropped while the others respond. Its user must not act in a new one of the
   /// same name.
   private boolean areUnchanged(Map<String, Integer> ids, KeyspaceCalls calls) {
     for (var known : ids.entrySet()) {

@@ -3,7 +3,7 @@ package io.concordkv.edge.wire;
 import io.concordkv.node.api.Header;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 
-/// Headers of answers. The answers inside a transaction have a header with a revision only.
+/// Headers of responses. The responses inside a transaction have a header with a revision only.
 public final class AnswerHeaders {
   private AnswerHeaders() {}
 

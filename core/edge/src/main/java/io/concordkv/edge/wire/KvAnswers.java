@@ -12,7 +12,7 @@ import java.util.List;
 
 /// Converts results of the node to the messages of the `KV` service.
 public final class KvAnswers {
-  /// Size from which a separate thread encodes an answer.
+  /// Size from which a separate thread encodes a response.
   private static final int LARGE_BYTES = 1 << 20;
 
   private static final int LARGE_PAIRS = 1000;

@@ -21,7 +21,7 @@ package io.concordkv.edge.wire;
 /// | transactions within transactions | 256, `--max-txn-ops` | `--max-txn-ops` | - |
 /// | window of a gRPC call | 1 MiB | 64 KiB, grows | 1 MiB |
 /// | time between pings of a client | 5 s | 5 s | 5 min |
-/// | pings to a silent client | after 2 h, 20 s for the answer | the same | the same |
+/// | pings to a silent client | after 2 h, 20 s for the response | the same | the same |
 /// | TCP keep-alive: silence before a probe, and between probes | 30 s | 30 s | 2 h, 75 s |
 /// | connections that wait to be accepted | `somaxconn` of the kernel | the same | 128 |
 ///

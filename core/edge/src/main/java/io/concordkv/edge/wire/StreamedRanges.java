@@ -15,7 +15,7 @@ public final class StreamedRanges {
 
   private StreamedRanges() {}
 
-  /// Returns the status for a query that no stream can answer; null: it can.
+  /// Returns the status for a query that no stream can respond; null: it can.
   public static @Nullable Status refusal(RangeQuery query) {
     if (sorted(query)) {
       return SORTED;

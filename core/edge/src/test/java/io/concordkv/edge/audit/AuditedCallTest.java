@@ -23,7 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class AuditedCallTest {
-  /// The gateway releases a call when it has the answer, and the status may follow a moment later.
+  /// The gateway releases a call when it has the response, and the status may follow a moment
+  /// later.
   @ParameterizedTest
   @CsvSource({"true, permitted", "false, failed"})
   void a_put_that_ends_before_its_status_has_failed_only_without_an_answer(

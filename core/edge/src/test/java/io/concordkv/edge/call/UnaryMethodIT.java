@@ -47,7 +47,7 @@ final class UnaryMethodIT {
   /// Number of requests of the largest size that may be open.
   private static final int OPEN = 3;
 
-  /// A request that is never answered.
+  /// A request that is never responded.
   private static final PutRequest WAITING =
       PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("waiting")).build();
 

@@ -78,7 +78,7 @@ final class NodeChannelsIT {
     }
   }
 
-  /// Calls an unknown method: a node that answers says so.
+  /// Calls an unknown method: a node that responds says so.
   private Status.Code call(List<Long> nodes) {
     Channel channel = Objects.requireNonNull(channels.to(nodes));
     var options = CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS);

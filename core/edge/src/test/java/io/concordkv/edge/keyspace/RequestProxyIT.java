@@ -42,7 +42,7 @@ final class RequestProxyIT {
   private final RequestProxy proxy =
       new RequestProxy(channels, MemoryBudget.unlimited(), (_, _) -> {}, (service, _) -> service);
 
-  /// Answers with the length of the key.
+  /// Responses with the length of the key.
   private static final class Replica extends KVGrpc.KVImplBase {
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> answers) {

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Users, roles and logins for administrators and the login service. Any thread may call it. All
-/// answers are linearizable.
+/// responses are linearizable.
 public final class UserAccounts {
 
   private final RequestDispatcher requests;
@@ -50,11 +50,11 @@ public final class UserAccounts {
   /// A user whose password is to be checked.
   ///
   /// @param revision the revision to name in [#login]
-  /// @param header for the answer to a login without a session
+  /// @param header for the response to a login without a session
   /// @param scope for a signed token
   public record Login(AuthUser user, long revision, Header header, TokenScope scope) {}
 
-  /// @param header makes the header of an answer
+  /// @param header makes the header of a response
   public UserAccounts(
       RequestDispatcher requests,
       AccessControl access,

@@ -54,7 +54,7 @@ public record CallCost(Kind kind, long rows, long writtenBytes, @Nullable Object
     return new CallCost(object == null ? Kind.WRITE : Kind.CLEANUP, rows, writtenBytes, object);
   }
 
-  /// The cost of a read whose answer takes `answerBytes` of memory.
+  /// The cost of a read whose response takes `answerBytes` of memory.
   public static CallCost ofRead(long answerBytes) {
     return new CallCost(Kind.READ, 1 + answerBytes / READ_ROW_BYTES, 0);
   }

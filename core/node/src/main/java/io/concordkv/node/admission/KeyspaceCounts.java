@@ -6,7 +6,7 @@ public final class KeyspaceCounts {
   public enum Count {
     READS,
     WRITES,
-    /// Keys and values in answers.
+    /// Keys and values in responses.
     READ_BYTES,
     /// Keys and values in successful writes.
     WRITTEN_BYTES,

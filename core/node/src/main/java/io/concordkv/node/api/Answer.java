@@ -1,4 +1,4 @@
 package io.concordkv.node.api;
 
-/// An answer with its header.
+/// A response with its header.
 public record Answer<T>(Header header, T value) {}

@@ -69,7 +69,7 @@ public abstract class Caller {
     return "";
   }
 
-  /// Reports a delay of the latest request, before its answer. A fast write reports none, unless
+  /// Reports a delay of the latest request, before its response. A fast write reports none, unless
   /// the caller [#isTraced]. Report the steps of a request in the order of their times.
   public void delayed(RequestDelay step, long nanos) {}
 
@@ -83,7 +83,7 @@ public abstract class Caller {
     return false;
   }
 
-  /// Lets a caller that assembles several answers provide the memory of the next one. It replaces
+  /// Lets a caller that assembles several responses provide the memory of the next one. It replaces
   /// the memory of an earlier call of this method.
   ///
   /// @return false if the node must reserve the memory
@@ -92,7 +92,7 @@ public abstract class Caller {
     return false;
   }
 
-  /// Ends the call of a read or a stream at once, and discards its unsent answers. The circuit
+  /// Ends the call of a read or a stream at once, and discards its unsent responses. The circuit
   /// breaker calls it, on any thread.
   public void shed(ConcordException why) {}
 

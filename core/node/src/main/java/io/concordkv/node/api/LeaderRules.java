@@ -8,7 +8,7 @@ import java.time.Duration;
 /// The priority of a member in elections, the lease of a leader for reads, and its rule for
 /// deadlocks.
 ///
-/// @param leaseDriftPercent above 0: a leader with a lease answers linearizable reads without a
+/// @param leaseDriftPercent above 0: a leader with a lease responses linearizable reads without a
 ///   quorum round. This requires that the clocks of two members drift apart by at most this
 ///   percentage of the elapsed time. 0: each read needs a quorum round
 /// @param priority from 0 to [RaftConfig#HIGHEST_PRIORITY]: see [RaftConfig#priority()]

@@ -15,7 +15,7 @@ public record MemberCondition(Kind kind, String text) {
   public enum Kind {
     /// Files of the member were deleted or replaced. It lasts until the member stops.
     FILES_LOST,
-    /// The disk does not complete a write of the log, or does not answer at all.
+    /// The disk does not complete a write of the log, or does not respond at all.
     DISK_STALLED,
     /// A replica has committed entries, and applies none.
     APPLY_STALLED,

@@ -26,7 +26,7 @@ import java.util.Collections;
 /// @param catchUpBytes maximum size of these entries
 /// @param maxEntryBytes maximum size of a command
 /// @param maxApplyLag number of committed but unapplied entries from which writes are refused
-/// @param maxPending maximum number of requests without an answer
+/// @param maxPending maximum number of requests without a response
 /// @param quiesceTicks ticks without activity after which a group quiesces; 0: never
 /// @param raft limits of the messages between members
 public record NodeConfig(

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 /// The [Completion] of a request, with its caller. The node calls exactly one of [#done] and
 /// [#failed], once, on its loop.
 ///
-/// A caller may end its call before the answer: it cancels, or its deadline passes. The node then
+/// A caller may end its call before the response: it cancels, or its deadline passes. The node then
 /// does nothing more for the request. It fails the request with `CANCELED` if it has changed
 /// nothing and never will, and with `TIMEOUT` if a leader may have taken the request.
 public interface Reply<T> extends Completion<T> {
@@ -25,8 +25,8 @@ public interface Reply<T> extends Completion<T> {
   /// the one before it. It may run on any thread, and more than once.
   default void whenCancelled(Runnable task) {}
 
-  /// Runs `task` when the answer has left this process, or the call has ended without one. Until
-  /// then the answer takes memory. Called behind [#done]. `task` may run on any thread, and more
+  /// Runs `task` when the response has left this process, or the call has ended without one. Until
+  /// then the response takes memory. Called behind [#done]. `task` may run on any thread, and more
   /// than once.
   default void whenSent(Runnable task) {
     task.run();

@@ -1,4 +1,4 @@
-/// Settings, replies, answers and headers: the values in the interface of a node.
+/// Settings, replies, responds and headers: the values in the interface of a node.
 ///
 /// This package is internal.
 @NullMarked

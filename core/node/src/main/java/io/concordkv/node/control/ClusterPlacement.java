@@ -55,7 +55,7 @@ public final class ClusterPlacement {
 
   /// A node that can have replicas.
   ///
-  /// @param connected whether the node that answers is connected to it
+  /// @param connected whether the node that responds is connected to it
   /// @param replicas the number of its replicas of keyspaces, without the default one
   /// @param leaders the number of shards that it leads
   /// @param bytes the stored data of all replicas

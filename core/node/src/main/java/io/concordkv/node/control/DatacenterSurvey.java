@@ -25,12 +25,12 @@ public final class DatacenterSurvey implements NodeComponent {
   ///
   /// @param name empty: the members without the label
   /// @param leaders the number of shards that its members lead
-  /// @param dependents the keyspaces that stop without it, by the voters that answer
+  /// @param dependents the keyspaces that stop without it, by the voters that response
   public record Site(String name, List<Peer> members, int leaders, List<String> dependents) {}
 
   /// A member.
   ///
-  /// @param roundTripNanos from this node; negative: it has not answered
+  /// @param roundTripNanos from this node; negative: it has not responded
   public record Peer(Member member, long roundTripNanos) {}
 
   private record Echo(long sentNanos, long roundTripNanos) {}

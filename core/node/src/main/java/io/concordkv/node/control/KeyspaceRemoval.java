@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 /// the default shard completes it. A forced drop waits only for a while. The remaining participants
 /// then settle the transactions among themselves.
 final class KeyspaceRemoval {
-  /// Time for which a call waits for nodes and shards. Clients wait 5 s for the answer.
+  /// Time for which a call waits for nodes and shards. Clients wait 5 s for the response.
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-  /// Time in which a shard with a leader answers. Only then are the other keyspaces asked.
+  /// Time in which a shard with a leader responds. Only then are the other keyspaces asked.
   private static final Duration ANSWER = Duration.ofMillis(500);
 
   /// Time after which the leader completes a removal that another node has begun, or checks anew.
@@ -68,7 +68,7 @@ final class KeyspaceRemoval {
     @Nullable ConcordException obstacle() {
       check.ask(isOlderThan(ANSWER));
       var found = check.obstacle(isOlderThan(PATIENCE));
-      // A leader of an older release answers no inquiry, but it reports its commits.
+      // A leader of an older release responds to no inquiry, but it reports its commits.
       return found == null && !map.hasTransactions() && hasCommits(map, keyspace.id())
           ? new ConcordException(ErrorCode.KEYSPACE_HAS_COMMITS)
           : found;

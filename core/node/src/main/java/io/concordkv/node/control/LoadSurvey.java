@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Asks all nodes for their replicas, and answers such questions. On the loop.
+/// Asks all nodes for their replicas, and responds to such questions. On the loop.
 final class LoadSurvey implements NodeComponent {
   static final Duration RETRY = Duration.ofMillis(50);
 

@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// Connects completions to encoded requests and answers.
+/// Connects completions to encoded requests and responds.
 public final class CallPayloads {
   private CallPayloads() {}
 
@@ -20,7 +20,7 @@ public final class CallPayloads {
     return out.finish();
   }
 
-  /// An answer that cannot be decoded fails `reply`.
+  /// A response that cannot be decoded fails `reply`.
   public static <T> Completion<Bytes> decoding(Function<ByteReader, T> read, Completion<T> reply) {
     return reply.after(encoded -> {
       T value;
@@ -39,7 +39,7 @@ public final class CallPayloads {
     return reply.after(value -> reply.done(encode(out -> write.accept(value, out))));
   }
 
-  /// Answers without content.
+  /// Responds without content.
   public static <T> Completion<T> empty(Completion<Bytes> reply) {
     return reply.after(_ -> reply.done(Bytes.EMPTY));
   }

@@ -105,7 +105,7 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
     handlers.put(call, handler);
   }
 
-  /// Sets the answer to [MemberCall#PAIR_STATUS].
+  /// Sets the response to [MemberCall#PAIR_STATUS].
   public void registerPairStatus(Supplier<Bytes> status) {
     pairStatus = status;
   }

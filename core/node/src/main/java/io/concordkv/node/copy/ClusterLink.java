@@ -12,7 +12,7 @@ public interface ClusterLink {
   /// Sends a request. `reply` runs later, on the loop of the caller.
   void send(ClusterCall call, Bytes request, Completion<Bytes> reply);
 
-  /// As [#send], with the encoder of the request and the decoder of the answer.
+  /// As [#send], with the encoder of the request and the decoder of the response.
   default <T> void call(
       ClusterCall call,
       Consumer<ByteWriter> request,

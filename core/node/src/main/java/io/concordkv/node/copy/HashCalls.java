@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Serves [MemberCall#CONTENT_HASH] for one replica. All callers share one computation. A long one
-/// gives them empty answers, so that they notice a new leader. On the loop.
+/// gives them empty responses, so that they notice a new leader. On the loop.
 final class HashCalls {
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 

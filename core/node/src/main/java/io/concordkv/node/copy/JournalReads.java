@@ -35,7 +35,7 @@ final class JournalReads {
   /// The time for which the last piece can be read again.
   private static final Duration END_PATIENCE = Duration.ofSeconds(5);
 
-  /// An answer exists as rows, as items and as a frame.
+  /// A response exists as rows, as items and as a frame.
   private static final int COPIES = 3;
 
   private final ShardContext shard;

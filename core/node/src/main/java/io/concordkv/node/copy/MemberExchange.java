@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Carries each [MemberCall] to the leader of a shard or to one member, and repeats it until it has
-/// an answer. On the loop.
+/// a response. On the loop.
 final class MemberExchange {
   /// Serves a call on this member.
   interface Handler {
@@ -43,7 +43,7 @@ final class MemberExchange {
   private final Handler handler;
   private final TreeMap<Long, Open> open = new TreeMap<>();
 
-  /// The members that have answered last, for shards without a replica here.
+  /// The members that have responded last, for shards without a replica here.
   private final ShardNotes<Long> learned;
 
   /// The number of the last request. It starts at a random value, so that no late response matches.
@@ -83,7 +83,7 @@ final class MemberExchange {
     this.transport = transport;
     this.keepers = keepers;
     this.handler = handler;
-    // The wall clock keeps late answers to an earlier process apart, even if the numbers repeat.
+    // The wall clock keeps late responses to an earlier process apart, even if the numbers repeat.
     numbers = context.env().random("journal-calls").nextLong() + context.floor();
   }
 

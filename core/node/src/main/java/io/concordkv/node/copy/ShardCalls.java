@@ -63,12 +63,12 @@ public final class ShardCalls {
         reply);
   }
 
-  /// Closes the promoted copy of a shadow. An older release does not answer.
+  /// Closes the promoted copy of a shadow. An older release does not respond.
   void closeCopy(long shard, Completion<JournalStatus> reply) {
     call(shard, MemberCall.CLOSE_COPY, _ -> {}, JournalStatus::read, reply);
   }
 
-  /// Reads the users and roles linearizably. An older release does not answer.
+  /// Reads the users and roles linearizably. An older release does not respond.
   public void users(long shard, Completion<AuthCopy> reply) {
     call(shard, MemberCall.USERS, _ -> {}, AuthCopy::decode, reply);
   }

@@ -12,7 +12,7 @@ import java.util.function.BiFunction;
 
 /// One attempt of `concord cluster init`.
 ///
-/// 1. It surveys the given URLs, and those in the settings of each process that answers.
+/// 1. It surveys the given URLs, and those in the settings of each process that responds.
 /// 2. It surveys the processes again. With the same ids, all were empty at one moment.
 /// 3. It sends the founding to each. A process that misses it gets it from another founder.
 public final class ClusterFounding {
@@ -92,7 +92,7 @@ public final class ClusterFounding {
       return new Outcome.Invalid(
           "a URL of --join is not the peer URL of one member. Give the number of members with --members");
     } else if (hasDuplicates(names) || hasDuplicates(places)) {
-      // A process that has restarted between two calls has answered twice.
+      // A process that has restarted between two calls has responded twice.
       return new Outcome.Incomplete(
           "each member needs its own name and peer URL, but they are " + names + " at " + places);
     } else if (expected != 0 && founders.size() != expected) {

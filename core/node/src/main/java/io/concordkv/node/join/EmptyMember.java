@@ -66,7 +66,7 @@ public final class EmptyMember {
     }
   }
 
-  /// Answers a request of another process.
+  /// Responds to a request of another process.
   public JoinMessage answer(JoinMessage request) {
     if (request instanceof JoinMessage.Found(var founders)
         && bootstrap == null

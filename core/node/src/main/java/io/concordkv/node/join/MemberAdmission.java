@@ -13,7 +13,7 @@ import io.concordkv.node.table.Member;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Answers the [JoinMessage]s at a member. On the loop.
+/// Responds to the [JoinMessage]s at a member. On the loop.
 ///
 /// Only the leader changes the members, one at a time, with the usual checks of the quorum. Any
 /// member reports a committed admission.

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// | decide | each participant at its vote | a commit without an intent |
 /// | resolve as committed, copy a record | the coordinator at its message | a part without the decision |
 /// | forget a record | each participant at its confirmation | an intent that counts as aborted |
-/// | forget a copy | the coordinator at its answer | the same, after a drop of the coordinator |
+/// | forget a copy | the coordinator at its response | the same, after a drop of the coordinator |
 public final class JournalRecords {
   private static final Operation.GuardedCommit NO_PART =
       new Operation.GuardedCommit(List.of(), List.of(), List.of());

@@ -153,7 +153,7 @@ public final class KeyedWrites implements KeyedSubmission {
         new RequestStep<>(reply, _ -> reply.failed(reused), _ -> undecided.run()));
   }
 
-  /// Returns false if `stored` does not decide about the write, or this shard must not answer.
+  /// Returns false if `stored` does not decide about the write, or this shard must not respond.
   private boolean tryRepeat(
       Mutation write,
       IdempotencyKey named,

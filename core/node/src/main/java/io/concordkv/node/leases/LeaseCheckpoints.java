@@ -127,7 +127,8 @@ final class LeaseCheckpoints implements ShardComponent {
     }
   }
 
-  /// Whether the timers of this leader are final. Before, its answers about leases would be wrong.
+  /// Whether the timers of this leader are final. Before, its responses about leases would be
+  /// wrong.
   boolean tracks() {
     long term = leadership.term();
     var applied = shard.applied().last();

@@ -7,7 +7,7 @@ import java.util.TreeSet;
 /// Decides on the leader whether a copy of a lease ends with its timer. It ends only after its home
 /// shard has said that the original is gone. Otherwise it gets the remaining time of the original.
 final class LeaseCopies {
-  /// Time after which a question without an answer is asked again.
+  /// Time after which a question without a response is asked again.
   private static final long RETRY_SECONDS = 3;
 
   /// The longest time between two questions. A revocation may have missed this shard.

@@ -30,13 +30,13 @@ import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Questions about leases that only the leader can answer: renewals and the remaining time.
+/// Questions about leases that only the leader can respond: renewals and the remaining time.
 ///
-/// A question stays with the node that a client asked, until a leader answers it or
+/// A question stays with the node that a client asked, until a leader responds to it or
 /// [NodeConfig#requestTimeout()] is over. The node asks again after an election, a refusal or a
 /// long silence. This is safe: a second renewal only restarts the time of a lease.
 ///
-/// The leader confirms its leadership with a quorum before it answers, as for a linearizable read.
+/// The leader confirms its leadership with a quorum before it responds, as for a linearizable read.
 /// The successor of a deposed leader may have renewed or revoked the lease.
 ///
 /// Invariant: a client learns of the end of a lease only after the asked node has deleted the keys
@@ -146,7 +146,7 @@ public final class LeaseQueries implements ShardComponent {
         question.reply.failed(refusal);
       }
     } else if (leadership.here()) {
-      // The replica always answers.
+      // The replica always responds.
       question.retryNanos = now + config.requestTimeout().toNanos();
       decide(question.ask, () -> waits(question), told -> answered(question.ask.sequence(), told));
     } else if (leadership.leader() != 0 && transport.connected(leadership.leader())) {
@@ -162,7 +162,8 @@ public final class LeaseQueries implements ShardComponent {
     return asked.containsKey(question.ask.sequence()) && !question.reply.cancelled();
   }
 
-  /// Answers on the leader; null: no answer is possible now, and the question has to be repeated.
+  /// Responds on the leader; null: no response is possible now, and the question has to be
+  /// repeated.
   ///
   /// @param waits whether the caller still waits: nothing is renewed for others
   private void decide(Ask ask, BooleanSupplier waits, Consumer<@Nullable Told> then) {
@@ -249,7 +250,7 @@ public final class LeaseQueries implements ShardComponent {
         });
   }
 
-  /// Another node answers.
+  /// Another node responds.
   void answered(NodeFrames.AnswerTo answer) {
     boolean decided = answer.error().isEmpty();
     answered(answer.sequence(), decided ? new Told(answer.revision(), answer.state()) : null);
@@ -287,7 +288,7 @@ public final class LeaseQueries implements ShardComponent {
     return !asked.isEmpty();
   }
 
-  /// Ends the questions that waited too long, and repeats those without an answer.
+  /// Ends the questions that waited too long, and repeats those without a response.
   @Override
   public void sweep() {
     long now = clock.nanos();

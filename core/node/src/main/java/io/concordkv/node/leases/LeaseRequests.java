@@ -60,7 +60,7 @@ public final class LeaseRequests {
     ask(Question.KEEP_ALIVE, id, LeaseState::ttlSeconds, reply);
   }
 
-  /// @param keys whether the answer contains the keys of the lease
+  /// @param keys whether the response contains the keys of the lease
   public void timeToLive(long id, boolean keys, Reply<Answer<LeaseState>> reply) {
     ask(keys ? Question.TIME_TO_LIVE_AND_KEYS : Question.TIME_TO_LIVE, id, state -> state, reply);
   }

@@ -1,4 +1,4 @@
-/// Leases: grants, questions that only the leader can answer, and expiry.
+/// Leases: grants, questions that only the leader can respond, and expiry.
 ///
 /// This package is internal.
 @NullMarked

@@ -53,7 +53,7 @@ public final class ClusterAlarms {
                 () -> headers.answer(caller, List.of(alarm))));
   }
 
-  /// Ends an alarm. The answer is empty if it was not active.
+  /// Ends an alarm. The response is empty if it was not active.
   public void end(Alarm alarm, Reply<Answer<List<Alarm>>> reply) {
     requests.start(
         reply,
@@ -73,7 +73,7 @@ public final class ClusterAlarms {
                 () -> headers.answer(caller, List.of(alarm))));
   }
 
-  /// Answers with the announced target version of a downgrade; empty: none.
+  /// Responses with the announced target version of a downgrade; empty: none.
   public void downgradeTarget(Reply<Answer<String>> reply) {
     requests.start(
         reply,

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 /// `CORRUPT` for members that differ.
 ///
 /// 1. The comparing member computes its own hash and asks the others for theirs.
-/// 2. Each member answers as soon as it has applied the revision.
+/// 2. Each member responds as soon as it has applied the revision.
 /// 3. Hashes count if their members have the same compact revision. Members outside the majority
 ///    are corrupt. Without a majority, the alarm is about the whole cluster, as in etcd.
 ///
 /// On the loop.
 public final class MemberComparison implements ShardComponent {
-  /// Time limit for the answers. Each needs a scan of all data.
+  /// Time limit for the responses. Each needs a scan of all data.
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private final StateScans scans;
@@ -44,7 +44,7 @@ public final class MemberComparison implements ShardComponent {
   private final PendingWrites writes;
   private final Transport transport;
 
-  /// The revisions that other members asked for and that are not answered yet.
+  /// The revisions that other members asked for and that are not responded yet.
   private final TreeMap<Long, Long> asked = new TreeMap<>();
 
   /// The last known leader and term.
@@ -224,7 +224,7 @@ public final class MemberComparison implements ShardComponent {
           },
           _ -> hashing = false);
     } catch (ConcordException compacted) {
-      // Without an answer, the other member leaves this one out.
+      // Without a response, the other member leaves this one out.
     }
   }
 

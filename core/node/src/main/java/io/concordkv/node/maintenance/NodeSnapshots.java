@@ -149,7 +149,7 @@ public final class NodeSnapshots implements ShardComponent {
     }
   }
 
-  /// The answer to a command that a file error stopped. The node goes on.
+  /// The response to a command that a file error stopped. The node goes on.
   private static ConcordException error(FileException failed) {
     if (failed.kind() == FileException.Kind.NO_SPACE) {
       return new ConcordException(ErrorCode.SNAPSHOT_NO_SPACE);

@@ -93,7 +93,7 @@ public final class SpaceReclaimer implements ShardComponent {
     checkedNanos = shard.env().clock().nanos();
   }
 
-  /// Frees nearly all garbage, after the purge in progress. Answers when the files are deleted,
+  /// Frees nearly all garbage, after the purge in progress. Responds when the files are deleted,
   /// except those that a reader still holds.
   public void defragment(Reply<Boolean> reply) {
     if (closed || waiting.size() == MAX_WAITING) {

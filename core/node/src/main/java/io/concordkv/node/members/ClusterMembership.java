@@ -58,7 +58,7 @@ public final class ClusterMembership {
     }
   }
 
-  /// @param header makes the header of answers without a revision
+  /// @param header makes the header of responses without a revision
   public ClusterMembership(
       Env env,
       RequestDispatcher requests,

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// A new cluster needs no operator: its founders hold nothing, and its leader stores the level
 /// without the founders that are down.
 public final class ClusterUpgrade implements NodeComponent {
-  /// Time limit for the answers of the members.
+  /// Time limit for the responses of the members.
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
   private static final Duration POLL = Duration.ofMillis(100);
@@ -66,8 +66,8 @@ public final class ClusterUpgrade implements NodeComponent {
   /// The release of a member.
   ///
   /// @param name the id in hexadecimal digits, if the member has never run
-  /// @param level the newest one that it knows; 0: it does not answer
-  /// @param format the newest one that it knows; 0: it does not answer
+  /// @param level the newest one that it knows; 0: it does not respond
+  /// @param format the newest one that it knows; 0: it does not respond
   /// @param holds whether it prevents an automatic finalization
   public record MemberRelease(long id, String name, int level, int format, boolean holds) {}
 

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 /// between members are trusted, so a server can learn here how to recognise the others at its ports
 /// for clients.
 ///
-/// A member sends its card until the receiver has answered with its own one. So a member that
+/// A member sends its card until the receiver has responded with its own one. So a member that
 /// restarts gets all cards again.
 public final class MemberIntroductions implements NodeComponent {
 

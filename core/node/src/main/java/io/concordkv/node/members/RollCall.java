@@ -5,7 +5,7 @@ import io.concordkv.raft.ConfigChange;
 import io.concordkv.raft.ProposeResult;
 import io.concordkv.replica.Replica;
 
-/// Finds the members of a group that really answer its leader: those that store an empty entry.
+/// Finds the members of a group that really respond to its leader: those that store an empty entry.
 ///
 /// Connections stay open for a long time after a link between datacenters has failed. A leader that
 /// trusts them could remove the witness, or another voter that its majority needs.
@@ -38,7 +38,7 @@ final class RollCall {
     return false;
   }
 
-  /// Whether a follower has not answered the running roll call.
+  /// Whether a follower has not responded to the running roll call.
   boolean misses(long member) {
     var follower = index == 0 ? null : replica.status().followers().get(member);
     return follower != null && follower.match() < index;

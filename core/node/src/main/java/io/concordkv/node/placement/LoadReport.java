@@ -9,7 +9,7 @@ import io.concordkv.transport.Frame;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// The answer of a node to the question for its replicas. The format is
+/// The response of a node to the question for its replicas. The format is
 /// docs/formats/node-frames.md.
 ///
 /// @param version the version of the shard map that the node follows

@@ -16,13 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// Reserves the memory of the large answers of a shard, from the read until the answer is sent. All
-/// shards share the limit [MemoryUse#ANSWERS].
+/// Reserves the memory of the large responses of a shard, from the read until the response is sent.
+/// All shards share the limit [MemoryUse#ANSWERS].
 ///
 /// A request without free memory waits, first in, first out. It has not read or changed anything,
-/// so it can still be refused. Small answers are not counted.
+/// so it can still be refused. Small responses are not counted.
 public final class AnswerMemory {
-  /// Maximum size of a small answer.
+  /// Maximum size of a small response.
   public static final long SMALL_BYTES = 16 << 10;
 
   private final NodeConfig config;
@@ -34,7 +34,7 @@ public final class AnswerMemory {
 
   private boolean closed;
 
-  /// Releases the memory of an answer.
+  /// Releases the memory of a response.
   private static <T> Reply<T> holding(MemoryReservation memory, Reply<T> reply) {
     return new RequestStep<>(
         reply,
@@ -54,24 +54,24 @@ public final class AnswerMemory {
     account = env.memory().account(MemoryUse.ANSWERS, "#" + keyspace);
   }
 
-  /// The limit of one answer.
+  /// The limit of one response.
   long limitBytes() {
     return Math.min(config.mvcc().maxAnswerBytes(), account.limitBytes());
   }
 
-  /// The size of the largest answer that a reservation of `bytes` covers.
+  /// The size of the largest response that a reservation of `bytes` covers.
   static long tolerated(long bytes) {
     return bytes + bytes / 8 + SMALL_BYTES;
   }
 
-  /// As [#reserve], for an answer that is built when a log entry is applied.
+  /// As [#reserve], for a response that is built when a log entry is applied.
   void reserveForChange(long bytes, Reply<Result> reply, Consumer<Reply<Result>> next) {
     long limit = Math.min(limitBytes(), config.mvcc().maxChangeAnswerBytes());
     reserve(
         bytes, false, reply, held -> next.accept(new ChangeAnswer(held, account, bytes, limit)));
   }
 
-  /// Runs `next`, with the reply to use, once there is memory for an answer of `bytes`.
+  /// Runs `next`, with the reply to use, once there is memory for a response of `bytes`.
   <T> void reserve(long bytes, Reply<T> reply, Consumer<Reply<T>> next) {
     reserve(bytes, true, reply, next);
   }
@@ -142,7 +142,7 @@ public final class AnswerMemory {
         : tooLarge(bytes, Math.min(bytes - 1, account.freeBytes()));
   }
 
-  /// The error for an answer of `bytes` that no wait can help.
+  /// The error for a response of `bytes` that no wait can help.
   public static ConcordException tooLarge(long bytes, long limit) {
     return new ConcordException(
         ErrorCode.ANSWER_TOO_LARGE,

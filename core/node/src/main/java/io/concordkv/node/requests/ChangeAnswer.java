@@ -8,8 +8,8 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
 import org.jspecify.annotations.Nullable;
 
-/// The reply to a change, with the memory for its answer. The answer may have grown when the change
-/// is applied. The log cannot wait for memory, so it then gets only what is free.
+/// The reply to a change, with the memory for its response. The response may have grown when the
+/// change is applied. The log cannot wait for memory, so it then gets only what is free.
 final class ChangeAnswer implements Reply<Result> {
   private final Reply<Result> reply;
   private final MemoryAccount account;
@@ -29,7 +29,7 @@ final class ChangeAnswer implements Reply<Result> {
     this.limitBytes = limitBytes;
   }
 
-  /// Tries to raise the reservation to `bytes`, and returns the size that the answer may have.
+  /// Tries to raise the reservation to `bytes`, and returns the size that the response may have.
   long reserve(long bytes) {
     long wanted = Math.min(bytes, limitBytes);
     if (wanted > AnswerMemory.tolerated(reservedBytes)) {

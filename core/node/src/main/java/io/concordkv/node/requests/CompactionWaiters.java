@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Physical compactions, which are answered after this node has deleted the unreadable revisions.
+/// Physical compactions, which get a response after this node has deleted the unreadable revisions.
 /// The leader proposes the deletions step by step. A caller waits as long as the steps go on.
 ///
 /// Each compaction gets a place here before it is proposed. After the commit no bound can refuse it
@@ -24,10 +24,10 @@ public final class CompactionWaiters implements ShardComponent {
   private final Clock clock;
   private final ShardStateMachine shard;
 
-  /// Applied compactions without an answer.
+  /// Applied compactions without a response.
   private final LinkedHashSet<Compaction<?>> waiting = new LinkedHashSet<>();
 
-  /// Places of compactions without an answer, applied or not.
+  /// Places of compactions without a response, applied or not.
   private int taken;
 
   /// The next step, and since when it is that one.

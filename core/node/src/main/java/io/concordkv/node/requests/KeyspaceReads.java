@@ -61,7 +61,7 @@ public final class KeyspaceReads implements ShardComponent {
     this(env, config, KeyspaceDescriptor.DEFAULT.id(), shard, damaged);
   }
 
-  /// @param keyspace the id of the keyspace, which owns the memory of the answers
+  /// @param keyspace the id of the keyspace, which owns the memory of the responses
   /// @param damaged receives the error if a read finds damaged data; the request fails
   public KeyspaceReads(
       Env env,
@@ -85,7 +85,7 @@ public final class KeyspaceReads implements ShardComponent {
     return scanning >= SCAN_THREADS;
   }
 
-  /// The memory for all large answers of this shard.
+  /// The memory for all large responses of this shard.
   public AnswerMemory answers() {
     return memory;
   }
@@ -156,7 +156,7 @@ public final class KeyspaceReads implements ShardComponent {
     return refusal != null;
   }
 
-  /// Runs `read` with the memory for an answer of about `bytes`, and with its limit.
+  /// Runs `read` with the memory for a response of about `bytes`, and with its limit.
   ///
   /// The estimate comes from the present keys. Old revisions and orders differ, and keys arrive
   /// while the read waits. A read that exceeds its limit starts again with a larger reservation.

@@ -131,7 +131,7 @@ public final class KeyspaceRequests {
     return key != null && key.boundFingerprint() != 0;
   }
 
-  /// Answers if the caller may run `commit`, and runs nothing. This member may lack a new
+  /// Responds if the caller may run `commit`, and runs nothing. This member may lack a new
   /// permission, so only the latest state refuses.
   public void checkPermission(Operation.GuardedCommit commit, Reply<Boolean> reply) {
     dispatcher.start(

@@ -31,7 +31,7 @@ public final class LinearizableReads implements ShardComponent {
   /// Reads to retry, oldest first.
   private final LinkedHashSet<Waiting> again = new LinkedHashSet<>();
 
-  /// Reads without an answer.
+  /// Reads without a response.
   private int open;
 
   private boolean closed;
@@ -45,8 +45,8 @@ public final class LinearizableReads implements ShardComponent {
   /// Whether a read is renewing that bound in the background.
   private boolean refreshing;
 
-  /// A read without an answer. The replica keeps it until its own quorum round ends, so a cancelled
-  /// read releases its content.
+  /// A read without a response. The replica keeps it until its own quorum round ends, so a
+  /// cancelled read releases its content.
   private final class Waiting {
     final long startNanos = clock.nanos();
     private @Nullable Reply<?> request;

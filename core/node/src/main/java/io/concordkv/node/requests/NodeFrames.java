@@ -15,7 +15,7 @@ import java.util.List;
 /// The frames between nodes beside replication: commands forwarded to the leader, and questions
 /// about leases, hashes and features. The format is docs/formats/node-frames.md.
 public final class NodeFrames {
-  /// @param reply whether this answers a question
+  /// @param reply whether this responses a question
   /// @param format the format version of the sender's release
   /// @param holds whether the sender keeps the cluster from finalizing an upgrade by itself
   public record FeatureLevel(int level, boolean reply, int format, boolean holds) {}
@@ -26,7 +26,7 @@ public final class NodeFrames {
   /// The hash of a member's keyspace at `revision`, of all data since `compactRevision`.
   public record Hash(long revision, int hash, long compactRevision) {}
 
-  /// Questions about a lease that only the leader can answer.
+  /// Questions about a lease that only the leader can respond.
   public enum Question {
     KEEP_ALIVE,
     TIME_TO_LIVE,
@@ -172,7 +172,7 @@ public final class NodeFrames {
     throw new CorruptionError("damaged frame: it says " + name + ", which is nothing here");
   }
 
-  /// The answer of a node that cannot decide: the asking node repeats its question.
+  /// The response of a node that cannot decide: the asking node repeats its question.
   public static AnswerTo undecided(Ask ask) {
     var nothing = new LeaseState(ask.lease, 0, 0, List.of());
     return new AnswerTo(ask.sequence, ErrorCode.NOT_LEADER.name(), 0, nothing);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// 2. A change must pass the alarms, the quota and the limits of the member ([ChangeGuard]).
 /// 3. A change must be small enough. Every member applies it, also after a restart, so one that
 ///    would crash or block a member is refused before the proposal.
-/// 4. It waits for the memory of its answer ([AnswerMemory]). A read does so when it may read.
+/// 4. It waits for the memory of its response ([AnswerMemory]). A read does so when it may read.
 ///
 /// On the loop.
 public final class RequestAdmission implements ShardComponent {

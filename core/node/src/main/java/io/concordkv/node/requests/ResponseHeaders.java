@@ -8,7 +8,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import java.util.function.LongSupplier;
 
-/// Adds headers to the answers of one replica. On the loop.
+/// Adds headers to the responses of one replica. On the loop.
 public final class ResponseHeaders {
   private final long cluster;
   private final long member;
@@ -23,7 +23,7 @@ public final class ResponseHeaders {
     this.term = term;
   }
 
-  /// `revision` 0: the answer has none.
+  /// `revision` 0: the response has none.
   public Header of(long revision) {
     return new Header(cluster, member, revision, term.getAsLong());
   }
@@ -33,7 +33,7 @@ public final class ResponseHeaders {
     return of(store.revision());
   }
 
-  /// Answers with the latest revision.
+  /// Responses with the latest revision.
   public <T> void answer(Reply<Answer<T>> reply, T value) {
     reply.done(new Answer<>(latest(), value));
   }

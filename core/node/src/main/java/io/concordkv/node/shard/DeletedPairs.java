@@ -31,7 +31,7 @@ final class DeletedPairs {
         : null;
   }
 
-  /// Answers `request`, whose deletion had the `outcome`, with the pairs.
+  /// Responds to `request`, whose deletion had the `outcome`, with the pairs.
   void answer(Env env, RequestId request, Outcome outcome, ShardListener listener) {
     listener.executed(request);
     StateReads.run(

@@ -13,8 +13,8 @@ public interface ShardListener {
   /// Whether `request` still waits for the result of its change.
   boolean awaits(RequestId request);
 
-  /// Tries to raise the memory for the answer to an awaited request to `bytes`. Returns the size
-  /// that the answer may have.
+  /// Tries to raise the memory for the response to an awaited request to `bytes`. Returns the size
+  /// that the response may have.
   default long reserveAnswer(RequestId request, long bytes) {
     return bytes;
   }
@@ -22,7 +22,7 @@ public interface ShardListener {
   /// A change of the keyspace was applied: `request` can be answered.
   void applied(RequestId request, Outcome outcome);
 
-  /// The change of `request` was applied, and its answer follows later. The request must not be
+  /// The change of `request` was applied, and its response follows later. The request must not be
   /// repeated.
   default void executed(RequestId request) {}
 

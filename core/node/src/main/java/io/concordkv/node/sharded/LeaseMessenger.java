@@ -105,7 +105,7 @@ final class LeaseMessenger {
       return;
     }
     if (numbers == 0) {
-      // Late answers to an earlier process match no request of this one.
+      // Late responses to an earlier process match no request of this one.
       numbers = new ByteReader(Bytes.wrap(env.entropy(8))).u64();
     }
     var call = new Open(shard, request, reply);

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Splits shards during service. Two new shards replace the parent, so no range ever changes, and a
-/// caller with an old shard map gets a refusal instead of half an answer.
+/// caller with an old shard map gets a refusal instead of half a response.
 ///
 /// 1. The shard map reserves both halves on the nodes of the parent ([SplitPlans]).
 /// 2. The leader of the parent copies its rows into them, and follows new changes ([SplitJob]).

@@ -43,7 +43,7 @@ final class NewClusterHold {
   /// Whether the result is being stored.
   private boolean storing;
 
-  /// The questions to one cluster, with the last answer and the last failure.
+  /// The questions to one cluster, with the last response and the last failure.
   private final class Inquiry {
     final String name;
     @Nullable PeerFacts facts;

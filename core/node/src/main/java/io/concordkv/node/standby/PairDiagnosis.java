@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class PairDiagnosis {
   private static final Duration PERIOD = Duration.ofMillis(500);
 
-  /// After a change of roles, each cluster has outdated answers of the other one for this time.
+  /// After a change of roles, each cluster has outdated responses of the other one for this time.
   private static final Duration SETTLING = Duration.ofSeconds(2);
 
   private static final long MAX_LAG_MILLIS = 60_000;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Asks the peer cluster for its state, and decides whether this member may serve. On the loop.
 ///
-/// A fence is a lease. An answer of the standby proves that it had not begun a failover when this
+/// A fence is a lease. A response of the standby proves that it had not begun a failover when this
 /// member asked. The member serves until the fence has passed since that question.
 final class PeerWatch {
   private static final Duration FAST_PERIOD = Duration.ofMillis(100);
@@ -56,7 +56,7 @@ final class PeerWatch {
 
   private record Sighting(long askedNanos, PeerFacts facts) {}
 
-  /// @param changed runs after each answer
+  /// @param changed runs after each response
   PeerWatch(CopyContext context, Runnable changed) {
     this.context = context;
     this.changed = changed;
@@ -105,7 +105,7 @@ final class PeerWatch {
         && copies.peer().admits(facts.ids().founding());
   }
 
-  /// The last answer from the address of the other cluster; null: none.
+  /// The last response from the address of the other cluster; null: none.
   @Nullable PeerFacts answer() {
     return last == null ? null : last.facts;
   }

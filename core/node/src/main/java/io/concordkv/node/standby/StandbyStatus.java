@@ -10,7 +10,7 @@ import java.util.List;
 ///
 /// @param generation counts the changes of the primary
 /// @param peer the name of the other cluster; empty: none
-/// @param silentMillis the time since its last answer; -1: it has not answered this leader
+/// @param silentMillis the time since its last response; -1: it has not responded to this leader
 /// @param fenceMillis the fence that the primary obeys; 0: none
 /// @param complete whether a standby has its first complete copy
 /// @param lagMillis the age of the newest state of the primary that a standby has; -1: unknown

@@ -121,7 +121,7 @@ public final class CheckedCommit {
 
   /// Whether the error may come from a participant, and another shard has a condition. A shard
   /// checks its own conditions first, and the coordinator decides while all others hold locks. A
-  /// split since the attempt can only turn the answer from false to true.
+  /// split since the attempt can only turn the response from false to true.
   ///
   /// @param suspect selects the parts that can have caused the error
   private boolean isPremature(Predicate<TransactionPart> suspect) {

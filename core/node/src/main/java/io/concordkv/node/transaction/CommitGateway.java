@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// The commits of clients that called this node. It sends attempts to the coordinator until one has
 /// a final result or the time of the client ends.
 ///
-/// All attempts have the same idempotency key, so at most one takes effect. An attempt without an
-/// answer may have committed. The next one is therefore marked as resent.
+/// All attempts have the same idempotency key, so at most one takes effect. An attempt without a
+/// response may have committed. The next one is therefore marked as resent.
 final class CommitGateway {
   static final int MAX_COMMITS = 10_000;
 
@@ -55,7 +55,7 @@ final class CommitGateway {
     /// Whether another node than `node` is known to lead the shard.
     boolean replaced(long shard, long node);
 
-    /// The leader of the shard did not answer.
+    /// The leader of the shard did not respond.
     void silent(long shard);
 
     /// Names the first of the shards that has no leader as far as this node can tell; null: none.
@@ -73,7 +73,7 @@ final class CommitGateway {
     final long endNanos;
     boolean resent;
 
-    /// The coordinating shard of the latest attempt without an answer; 0: none.
+    /// The coordinating shard of the latest attempt without a response; 0: none.
     long silent;
 
     int attempts;
@@ -93,7 +93,7 @@ final class CommitGateway {
     /// When the current attempt was sent.
     long sentNanos;
 
-    /// When the pause or the wait for an answer ends.
+    /// When the pause or the wait for a response ends.
     long nextNanos;
 
     Pending(

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 ///   transaction
 /// @param idempotencyKey 16 random bytes, or an encoded [CommitKey]. Requests with the same key are
 ///   one commit
-/// @param resent whether an earlier request with this key got no answer
-/// @param timeoutMillis the time in which the caller needs the answer
+/// @param resent whether an earlier request with this key got no response
+/// @param timeoutMillis the time in which the caller needs the response
 /// @param ageMillis the time since the first request with this key
 public record CommitRequest(
     List<Part> parts,
@@ -145,7 +145,7 @@ public record CommitRequest(
         && Addition.isAlone(part.compares, part.writes);
   }
 
-  /// The same commit after a request without an answer.
+  /// The same commit after a request without a response.
   public CommitRequest sentAgain() {
     return new CommitRequest(parts, priority, rank, idempotencyKey, true, timeoutMillis);
   }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// they stay true.
 ///
 /// - The shard itself reports that it can commit no more, and that no participant needs an outcome.
-/// - It does not answer, but all possible participants report that they have no intent of it. They
+/// - It does not respond, but all possible participants report that they have no intent of it. They
 ///   first apply each transaction that any shard knows as committed.
 public final class DropCheck {
   /// Maximum number of transactions or keyspaces that an error names.
@@ -58,7 +58,7 @@ public final class DropCheck {
 
   /// Asks the shards whose findings do not permit the deletion yet.
   ///
-  /// @param others whether to ask the participants if a shard of the keyspace has not answered
+  /// @param others whether to ask the participants if a shard of the keyspace has not responded
   public void ask(boolean others) {
     var asked = new TreeSet<Long>();
     own.stream().filter(shard -> isSilent(shard) || owes(shard)).forEach(asked::add);
@@ -83,14 +83,14 @@ public final class DropCheck {
     return participants.stream().filter(shard -> !now.wasDropped(shard) && !now.isClosing(shard));
   }
 
-  /// The pending transactions in a participant whose coordinator does not answer.
+  /// The pending transactions in a participant whose coordinator does not respond.
   private List<TransactionId> pending(long shard) {
     return poll.pending(List.of(shard)).stream().filter(id -> isSilent(id.shard())).toList();
   }
 
   /// The reason why the keyspace must not be deleted yet; null: there is none.
   ///
-  /// @param late whether all shards with a quorum had time to answer
+  /// @param late whether all shards with a quorum had time to respond
   public @Nullable ConcordException obstacle(boolean late) {
     if (own.stream().anyMatch(this::isSilent)) {
       var reasons = new ArrayList<String>();
@@ -136,7 +136,7 @@ public final class DropCheck {
             .formatted(ErrorCode.KEYSPACE_IN_DOUBT.message(), reason, keyspace.name()));
   }
 
-  /// The transactions whose outcome the deletion may lose, as far as shards have answered.
+  /// The transactions whose outcome the deletion may lose, as far as shards have responded.
   public List<TransactionId> unsettled() {
     var unsettled = poll.pending(remaining().toList());
     unsettled.removeAll(poll.committed());

@@ -196,7 +196,7 @@ final class LedShard {
         new TransactionMessage.StatusReply(transaction, committed), env.clock().nanos());
   }
 
-  /// The answer to an inquiry; null while the shard lacks the fence.
+  /// The response to an inquiry; null while the shard lacks the fence.
   @Nullable Findings answer(Inquiry inquiry) {
     inquiry.committed().forEach(positions::relayed);
     inquiry.committed().forEach(id -> receive(new TransactionMessage.StatusReply(id, true)));

@@ -26,7 +26,7 @@ final class LockGateway {
   /// Time for all locks of a request. A leader uses at most 80 % of it for waiting.
   private static final long WAIT_NANOS = 1_250_000_000;
 
-  /// Time after which a request without an answer is sent again.
+  /// Time after which a request without a response is sent again.
   private static final long REPEAT_NANOS = 200_000_000;
 
   /// Time before a request is sent to another leader.
@@ -54,7 +54,7 @@ final class LockGateway {
   interface Leaders {
     void send(long shard, LockMessage message);
 
-    /// The leader of the shard did not answer.
+    /// The leader of the shard did not respond.
     void silent(long shard);
   }
 
@@ -117,7 +117,7 @@ final class LockGateway {
     this.map = map;
     this.leaders = leaders;
     this.outcomes = outcomes;
-    // Late answers to an earlier process match no request of this one.
+    // Late responses to an earlier process match no request of this one.
     number = random.nextLong();
   }
 
@@ -195,7 +195,7 @@ final class LockGateway {
                 request.part())));
   }
 
-  /// A leader has answered.
+  /// A leader has responded.
   void answered(long answered, LockAnswer answer) {
     var request = pending.get(answered);
     if (request == null) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///   locks
 /// @param priority the class of a transaction without a rank
 /// @param rank null: a new transaction
-/// @param timeoutMillis the time in which the caller needs the answer
+/// @param timeoutMillis the time in which the caller needs the response
 public record LockKeysRequest(
     List<CommitRequest.Part> parts,
     Priority priority,

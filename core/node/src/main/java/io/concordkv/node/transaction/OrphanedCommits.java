@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /// | findings | result |
 /// |---|---|
 /// | any shard has a copy of the record | commit |
-/// | all shards have answered without one | abort |
-/// | all shards have answered without an intent | the copy here is deleted |
+/// | all shards have responded without one | abort |
+/// | all shards have responded without an intent | the copy here is deleted |
 ///
-/// All participants reach the same outcome. A shard answers only behind a fence, so it can later
+/// All participants reach the same outcome. A shard responds only behind a fence, so it can later
 /// learn of a commit only from another shard in the poll. The first such shard had its copy before
 /// its own fence, and reports it. If a shard of the poll is dropped, the poll begins again.
 final class OrphanedCommits {
@@ -84,7 +84,7 @@ final class OrphanedCommits {
 
   /// Draws the conclusions from the findings so far.
   ///
-  /// @return whether all shards have answered
+  /// @return whether all shards have responded
   private boolean settle(Round current) {
     var silent = new TreeSet<>(current.shards);
     silent.removeIf(shard -> current.poll.of(shard) != null);

@@ -29,7 +29,7 @@ final class ShardPolls {
   /// The number of the last poll.
   private long numbers;
 
-  /// A question for the leader of a shard. It answers when its log has a fence ([DropFence]).
+  /// A question for the leader of a shard. It responds when its log has a fence ([DropFence]).
   ///
   /// @param mapVersion the version of the shard map for the fence; 0: none is needed
   /// @param coordinators the shards whose transactions the findings list
@@ -38,7 +38,7 @@ final class ShardPolls {
       long number, long mapVersion, List<Long> coordinators, List<TransactionId> committed)
       implements TransactionFrames.Content {}
 
-  /// The answer to an [Inquiry].
+  /// The response to an [Inquiry].
   ///
   /// @param pending the transactions with pending writes in the shard
   /// @param committed the transactions with a record in the shard, or a copy of it
@@ -106,7 +106,7 @@ final class ShardPolls {
       open.remove(number);
     }
 
-    /// The findings of a shard; null: it has not answered.
+    /// The findings of a shard; null: it has not responded.
     @Nullable Findings of(long shard) {
       return findings.get(shard);
     }

@@ -149,7 +149,7 @@ final class ShardRoutes
     }
   }
 
-  /// The known leader did not answer.
+  /// The known leader did not respond.
   @Override
   public void silent(long shard) {
     learned.remove(shard);
@@ -223,7 +223,7 @@ final class ShardRoutes
     }
   }
 
-  /// A dropped shard cannot answer. It has nothing to resolve, and its transactions are aborted,
+  /// A dropped shard cannot respond. It has nothing to resolve, and its transactions are aborted,
   /// unless other participants may have applied them ([OrphanedCommits]).
   private void answerForDropped(LedShard from, long shard, TransactionMessage message) {
     var id = message.transaction();

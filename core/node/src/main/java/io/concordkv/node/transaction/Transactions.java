@@ -26,7 +26,7 @@ public interface Transactions {
   ///   [CommitRequest#sentAgain()]: it never takes effect twice.
   void commit(CommitRequest request, Reply<CommitOutcome> reply);
 
-  /// Locks keys for a transaction before its commit, so that other transactions wait. The answer
+  /// Locks keys for a transaction before its commit, so that other transactions wait. The response
   /// has the rank, which the commit needs: it ends the locks. So does [#release], 5 s without a
   /// call, and a duration of 30 s.
   ///

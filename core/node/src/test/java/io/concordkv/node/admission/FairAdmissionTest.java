@@ -124,7 +124,7 @@ final class FairAdmissionTest {
     return IntStream.range(0, count).mapToObj(_ -> send(busy, connection, cost)).toList();
   }
 
-  /// A client that sends its next call after each answer.
+  /// A client that sends its next call after each response.
   private void repeat(long connection, CallCost cost) {
     send(busy, connection, cost).afterwards = () -> env.loop().post(() -> repeat(connection, cost));
   }

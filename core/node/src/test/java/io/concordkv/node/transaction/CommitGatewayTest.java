@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// After an attempt that may have committed, each later one is marked as resent, and the gateway
-/// reports no error that means "not committed". The test answers for the coordinator.
+/// reports no error that means "not committed". The test responds for the coordinator.
 final class CommitGatewayTest implements CommitGateway.Coordinators {
   private static final int TIMEOUT_MILLIS = 1000;
 

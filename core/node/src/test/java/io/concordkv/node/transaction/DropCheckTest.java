@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The deletion of the keyspace `b`, which coordinates commits with `a`. The test answers for both.
+/// The deletion of the keyspace `b`, which coordinates commits with `a`. The test responds for
+/// both.
 final class DropCheckTest {
   private final GatewayWorld world = new GatewayWorld();
   private final long participant = world.shard("a");

@@ -20,7 +20,7 @@ final class GatewayWorld {
   final Simulation simulation = new Simulation(1).withoutFaultSites();
   final SimEnv env = simulation.env("n");
 
-  /// The answers, and the codes of the errors.
+  /// The responses, and the codes of the errors.
   final List<Object> results = new ArrayList<>();
 
   ShardMap map = ShardMap.EMPTY;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The test answers for the leaders of two shards.
+/// The test responds for the leaders of two shards.
 final class LockGatewayTest implements LockGateway.Leaders {
   private static final TransactionRank RANK =
       new TransactionRank(Priority.NORMAL, 1, GatewayWorld.SELF, 1);

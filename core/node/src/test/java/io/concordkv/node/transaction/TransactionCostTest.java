@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class TransactionCostTest {
   private static final int COMMITS = 200;
 
-  /// The time that a client needs between an answer and its next commit.
+  /// The time that a client needs between a response and its next commit.
   private static final Duration PAUSE = Duration.ofNanos(300_000);
 
   private final TestKeyspaces keyspaces = new TestKeyspaces(NodeConfig.DEFAULT);

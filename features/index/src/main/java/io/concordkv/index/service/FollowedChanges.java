@@ -99,7 +99,7 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
     return waitingBytes == 0 ? 0 : Math.max(storeRevision, revision) - appliedRevision;
   }
 
-  /// Asks for the revision of the store. A lagging watch does not answer.
+  /// Asks for the revision of the store. A lagging watch does not respond.
   void askForProgress() {
     handle.progress();
   }

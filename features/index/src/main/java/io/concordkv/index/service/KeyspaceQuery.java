@@ -25,7 +25,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.LongFunction;
 
-/// Asks each shard of a keyspace, and merges the answers. Its methods block. If one shard fails,
+/// Asks each shard of a keyspace, and merges the responses. Its methods block. If one shard fails,
 /// the query fails: there are no partial results.
 ///
 /// @param id that of the declaration
@@ -39,7 +39,7 @@ record KeyspaceQuery(
   interface Shards {
     List<Long> all();
 
-    /// Sends each shard its request, and gives the answers to `receiver` one by one.
+    /// Sends each shard its request, and gives the responses to `receiver` one by one.
     void ask(List<Long> shards, LongFunction<ShardQueryRequest> request, Receiver receiver)
         throws StatusException;
   }

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The one shard of an etcd keyspace, or a selected shard. If its index here is not ready, another
-/// replica answers.
+/// replica responds.
 ///
 /// @param others the methods of the shard at each other member with a replica
 record OwnShard(ReplicaQuery query, Supplier<List<LocalMethods>> others)

@@ -70,7 +70,7 @@ final class QueryCall {
     return new QueryAllowance(account, () -> client.ended() || System.nanoTime() - endNanos > 0);
   }
 
-  /// For memory that stays until the answer has left.
+  /// For memory that stays until the response has left.
   QueryAllowance untilSent() {
     var allowance = allowance();
     client.whenSent(allowance::close);

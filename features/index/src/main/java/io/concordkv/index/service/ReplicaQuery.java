@@ -35,7 +35,7 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
   private static final int MAX_PAIRS = 1000;
   private static final int OBJECT_BYTES = 64;
 
-  /// @param memory counts the answer
+  /// @param memory counts the response
   ShardQueryResponse answer(ShardQueryRequest request, QueryAllowance memory)
       throws InterruptedException {
     if (request.hasPairs()) {
@@ -126,7 +126,7 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
     return answer;
   }
 
-  /// The estimated memory of an answer, with its encoded form.
+  /// The estimated memory of a response, with its encoded form.
   static long memoryBytes(ShardQueryResponse answer) {
     long objects =
         answer.getHitsList().stream().mapToLong(hit -> 1 + hit.getValuesCount()).sum()
@@ -153,7 +153,7 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
         : status.getProblem();
   }
 
-  /// Indexes of two formats find different keys, so their answers must not be merged.
+  /// Indexes of two formats find different keys, so their responses must not be merged.
   static ConcordException otherFormat(long shard) {
     return notReady(shard, "a member of another release has it, until all members are upgraded");
   }

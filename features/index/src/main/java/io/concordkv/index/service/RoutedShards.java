@@ -15,7 +15,7 @@ import java.util.function.LongFunction;
 
 /// The shards of a sharded keyspace, on this member or on others.
 record RoutedShards(ShardedRules rules, ShardRequests requests) implements KeyspaceQuery.Shards {
-  /// The number of shards that work for a query at a time. Their answers wait in memory.
+  /// The number of shards that work for a query at a time. Their responses wait in memory.
   private static final int WINDOW = 4;
 
   @Override

@@ -10,7 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Builds the answer of `ListWatchers`: from the watches of one member, or from the answers of all.
+/// Builds the response of `ListWatchers`: from the watches of one member, or from the responses of
+/// all.
 final class WatcherList {
   private static final Comparator<ByteString> KEYS = ByteString.unsignedLexicographicalComparator();
 
@@ -97,7 +98,7 @@ final class WatcherList {
                 .setRevisionsBehind(Math.max(sum.getRevisionsBehind(), next.getRevisionsBehind())));
   }
 
-  /// Adds the answer of a member to the same request.
+  /// Adds the response of a member to the same request.
   void add(ListWatchersResponse member) {
     member.getWatchersList().forEach(rows::add);
     member.getGroupsList().forEach(group -> add(group.toBuilder()));

@@ -46,7 +46,7 @@ public final class SessionCalls implements InspectionCalls {
 
   private static final int MAX_PERMISSIONS = 1000;
 
-  /// Limit of the keys in the permissions of an answer.
+  /// Limit of the keys in the permissions of a response.
   private static final int MAX_PERMISSION_BYTES = 1 << 20;
 
   private final Node node;

@@ -22,7 +22,7 @@ import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.MemberFormat;
 
 /// Serves `DescribeUpgrade` and `FinalizeUpgrade`. The node asks the other members on the peer
-/// connections, so witnesses answer, too.
+/// connections, so witnesses respond, too.
 public record UpgradeCalls(Node node) implements InspectionCalls {
   private static final MethodSpec<DescribeUpgradeRequest, DescribeUpgradeResponse> DESCRIBE =
       MethodSpec.reads(InspectionGrpc.getDescribeUpgradeMethod(), ROOT)

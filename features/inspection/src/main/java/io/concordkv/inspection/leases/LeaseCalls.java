@@ -25,7 +25,8 @@ import io.concordkv.proto.v1.ListLeasesResponse;
 import java.util.Objects;
 
 /// Serves `ListLeases`. This member has the leases and their keys; only the leader knows their
-/// remaining times. So each row costs one `LeaseTimeToLive`, which a leader of any release answers.
+/// remaining times. So each row costs one `LeaseTimeToLive`, which a leader of any release
+/// responds.
 public final class LeaseCalls implements InspectionCalls {
   private static final MethodSpec<ListLeasesRequest, ListLeasesResponse> LIST =
       MethodSpec.reads(InspectionGrpc.getListLeasesMethod(), LATEST_ROOT)
@@ -85,7 +86,7 @@ public final class LeaseCalls implements InspectionCalls {
         });
   }
 
-  /// Asks for the remaining time of each row, and then answers the call. On the loop.
+  /// Asks for the remaining time of each row, and then responds to the call. On the loop.
   private static final class RemainingTimes {
     private final EtcdStore store;
     private final Answer<LeasePage> page;

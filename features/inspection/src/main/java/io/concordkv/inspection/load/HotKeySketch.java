@@ -49,7 +49,7 @@ final class HotKeySketch {
   }
 
   /// @param shard 0: none
-  /// @param bytes of the request and the answer
+  /// @param bytes of the request and the response
   synchronized void add(long nanos, int drawn, List<TouchedKey> keys, long shard, long bytes) {
     advance(nanos);
     double part = (double) drawn * bytes / Math.max(1, keys.size());
@@ -92,7 +92,7 @@ final class HotKeySketch {
     return key.substring(0, end);
   }
 
-  /// The part of this member, with as many rows as an answer can have.
+  /// The part of this member, with as many rows as a response can have.
   synchronized HotKeysResponse read(long nanos, HotKeysRequest request) {
     advance(nanos);
     long millis = Math.max(0, nanos - last.startNanos()) / 1_000_000;

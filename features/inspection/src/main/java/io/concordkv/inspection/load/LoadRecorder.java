@@ -90,7 +90,7 @@ public final class LoadRecorder implements ServerFeature {
     return events;
   }
 
-  /// The part of this member in an answer, with histograms and without its name.
+  /// The part of this member in a response, with histograms and without its name.
   MetricsResponse read(MetricsRequest request) {
     var answer =
         MetricsResponse.newBuilder()

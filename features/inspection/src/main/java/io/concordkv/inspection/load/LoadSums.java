@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /// Sums of samples: over time, and over the members of a cluster.
 final class LoadSums {
-  /// A member whose last sample is older than the newest by this time delays no answer.
+  /// A member whose last sample is older than the newest by this time delays no response.
   private static final long LATE_MILLIS = 3000;
 
   private LoadSums() {}

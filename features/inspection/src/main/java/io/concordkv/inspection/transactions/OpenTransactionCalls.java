@@ -29,7 +29,7 @@ public final class OpenTransactionCalls implements InspectionCalls {
 
   private static final int MAX_ENTRIES = 1000;
 
-  /// Keeps the answer of a member below [MemberSurvey#MAX_ANSWER_BYTES].
+  /// Keeps the response of a member below [MemberSurvey#MAX_ANSWER_BYTES].
   private static final int MAX_KEY_BYTES = 256;
 
   private final Transactions transactions;

@@ -19,13 +19,14 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Sends the answer of a remote read in pieces, as fast as the client takes them. It never holds a
-/// whole message: encoded parts of a message can be joined, and so can blocks of Snappy.
+/// Sends the response of a remote read in pieces, as fast as the client takes them. It never holds
+/// a whole message: encoded parts of a message can be joined, and so can blocks of Snappy.
 final class ReadAnswer {
   /// The memory for sending.
   static final int WORKING_BYTES = 1 << 20;
 
-  /// The tag of field 1, which has the results of an answer, and the series of a result or a frame.
+  /// The tag of field 1, which has the results of a response, and the series of a result or a
+  /// frame.
   private static final int LIST_TAG = 0x0a;
 
   private static final int PIECE_BYTES = 64 << 10;

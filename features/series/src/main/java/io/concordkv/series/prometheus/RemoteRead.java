@@ -12,7 +12,7 @@ import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Answers a remote read. It reads all points before it sends the first one, and keeps them
+/// Responds to a remote read. It reads all points before it sends the first one, and keeps them
 /// compressed: chunks must be sorted, samples begin with their size, and a failure needs a status.
 final class RemoteRead {
   private static final int SAMPLES = 0;

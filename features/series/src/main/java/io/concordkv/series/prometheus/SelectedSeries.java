@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// A series in the answer of a remote read, with its points in compressed parts.
+/// A series in the response of a remote read, with its points in compressed parts.
 final class SelectedSeries {
   /// The order of Prometheus, which merges streamed series without sorting them.
   static final Comparator<SelectedSeries> ORDER = Comparator.comparing(each -> each.sortKey);

@@ -23,7 +23,7 @@ final class ContinuityCheck {
   /// The number of shards that are being checked.
   private int running;
 
-  /// @param then runs when each shard has passed or has failed to answer
+  /// @param then runs when each shard has passed or has failed to respond
   ContinuityCheck(CopyJob job, CopyAttempt attempt, List<ShardProgress> shards, Runnable then) {
     this.job = job;
     this.attempt = attempt;
@@ -31,7 +31,7 @@ final class ContinuityCheck {
     queue = new ArrayDeque<>(shards);
   }
 
-  /// No shard continues before all have answered, so that a copy does not mix two pasts.
+  /// No shard continues before all have responded, so that a copy does not mix two pasts.
   void run() {
     while (running < job.options.parallel() && !queue.isEmpty()) {
       running++;

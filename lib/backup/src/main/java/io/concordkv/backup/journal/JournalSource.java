@@ -31,7 +31,7 @@ public interface JournalSource {
   void catalog(Completion<ClusterCatalog> reply);
 
   /// Reads the positions of `shards` linearizably. A dropped shard has [ShardPositions#DROPPED]. A
-  /// shard that does not answer is absent from the result.
+  /// shard that does not respond is absent from the result.
   void positions(List<Long> shards, Completion<ShardPositions> reply);
 
   /// The positions that the leaders have applied, without waking idle shards. They may be stale,

@@ -208,7 +208,8 @@ public final class ScheduleRunner {
     return this;
   }
 
-  /// Returns the refusal, or null. It uses no account, since answers wait for the holders of those.
+  /// Returns the refusal, or null. It uses no account, since responses wait for the holders of
+  /// those.
   private @Nullable ConcordException reserve() {
     var budget = worker.env().memory();
     // Two open objects, the compressed and encrypted forms of one, and the items on their way.

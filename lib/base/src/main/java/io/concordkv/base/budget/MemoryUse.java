@@ -13,9 +13,9 @@ public enum MemoryUse {
   LOG("log entries", 5, 20),
   /// Replicas, users, roles, leases and the index of live keys.
   STATE("keys, leases, users and replicas", 12, 55),
-  /// Requests from their first byte until their answer.
+  /// Requests from their first byte until their response.
   REQUESTS("requests", 6, 25),
-  /// Answers from the read until the client has them.
+  /// Responses from the read until the client has them.
   ANSWERS("answers", 8, 50),
   /// Watches and other streams, with their unsent events.
   WATCHES("watches", 4, 30),

@@ -34,7 +34,7 @@ final class CommandRedaction {
     return pattern.matcher(text).results().map(MatchResult::group);
   }
 
-  /// Copies each word as soon as it is complete, so that a prompt appears before its answer.
+  /// Copies each word as soon as it is complete, so that a prompt appears before its response.
   void copy(Reader errors, Appendable out) throws IOException {
     var word = new StringBuilder();
     for (int next = errors.read(); next >= 0; next = errors.read()) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// 3. Due timers run between two bursts, so a busy loop does not starve them.
 /// 4. The thread parks when it has no task and no due timer.
 ///
-/// Usually the loop's own thread runs the tasks. A thread that would only wait for the answer to
+/// Usually the loop's own thread runs the tasks. A thread that would only wait for the response to
 /// its task can run the loop itself while the loop is idle ([#postAndHelp]; Hendler, Incze, Shavit,
 /// Tzafrir, "Flat Combining", 2010). The field `runner` is that lock: a compare-and-swap takes it
 /// and a volatile write releases it, so the next thread sees all earlier changes.

@@ -24,7 +24,7 @@ public enum Measure {
   LEASE_RENEWED,
   /// A lease that this leader has revoked at its end.
   LEASE_EXPIRED,
-  /// An answer to a watch; the number of its events.
+  /// A response to a watch; the number of its events.
   WATCH_EVENTS,
   /// A linearizable read that waited long for a quorum.
   SLOW_READ_INDEX,

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Calls from any thread to the loop of a store. A call posts a task and waits for its answer;
+/// Calls from any thread to the loop of a store. A call posts a task and waits for its response;
 /// while the loop is idle, the caller runs the task itself. After the store stops, every waiting
 /// and every later call throws the reason.
 ///

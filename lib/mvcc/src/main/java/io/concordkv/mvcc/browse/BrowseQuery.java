@@ -3,7 +3,7 @@ package io.concordkv.mvcc.browse;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;
 
-/// A read whose answer is one page of rows.
+/// A read whose response is one page of rows.
 public sealed interface BrowseQuery permits ListingQuery, UsageQuery, VersionsQuery {
   /// Limit of the rows of a page.
   int MAX_ROWS = 1000;
@@ -17,7 +17,7 @@ public sealed interface BrowseQuery permits ListingQuery, UsageQuery, VersionsQu
   /// 0 or less: the newest.
   long revision();
 
-  /// The memory to reserve for the answer.
+  /// The memory to reserve for the response.
   long answerBytes();
 
   /// The range that reads the same keys.

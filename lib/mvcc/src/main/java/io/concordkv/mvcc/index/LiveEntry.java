@@ -12,7 +12,7 @@ public record LiveEntry(
     return new KeyValue(key, createRevision, main, version, lease, value);
   }
 
-  /// The answer that etcd gives from its index alone: without the value and without the lease.
+  /// The response that etcd gives from its index alone: without the value and without the lease.
   public KeyValue keyOnly() {
     return new KeyValue(key, createRevision, main, version, 0, Bytes.EMPTY);
   }

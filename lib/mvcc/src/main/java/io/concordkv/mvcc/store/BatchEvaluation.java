@@ -166,7 +166,7 @@ final class BatchEvaluation {
   }
 
   /// As [#delete(Operation.DeleteRange)], in a time that does not grow with the number of keys,
-  /// unless the answer has their pairs.
+  /// unless the response has their pairs.
   private Result.Deleted deleteMany(Operation.DeleteRange delete) {
     var before = keyspace.live.freeze();
     var previous = new ArrayList<KeyValue>();

@@ -35,7 +35,8 @@ public final class BatchPreparation {
   private final LinkedHashMap<Compare, Boolean> verdicts = new LinkedHashMap<>();
   private final LinkedHashMap<Bytes, LiveEntry> values = new LinkedHashMap<>();
 
-  /// The ranges at past revisions. Each is read once, with the number of its copies in the answer.
+  /// The ranges at past revisions. Each is read once, with the number of its copies in the
+  /// response.
   private final LinkedHashMap<RangeQuery, Integer> scans = new LinkedHashMap<>();
 
   private final TreeMap<Bytes, LiveEntry> base = new TreeMap<>();

@@ -8,9 +8,9 @@ import io.concordkv.mvcc.Span;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Removes the reads of a mutation that only its answer needs. A member that has no client to
-/// answer applies the reduced mutation. It reaches the same state without the time and memory for
-/// the answer.
+/// Removes the reads of a mutation that only its response needs. A member that has no client to
+/// respond applies the reduced mutation. It reaches the same state without the time and memory for
+/// the response.
 public final class ChangeOnly {
   private ChangeOnly() {}
 

@@ -126,7 +126,7 @@ public final class FrozenKeyspace implements AutoCloseable {
   }
 
   /// The versions of a key are adjacent rows. Rows that only await their purge are left out, so all
-  /// members give the same answer.
+  /// members give the same response.
   private BrowsePage versions(VersionsQuery query, long revision, PageSpace space) {
     long compacted = meta.compactRevision();
     var found = new ArrayList<BrowsePage.Version>();

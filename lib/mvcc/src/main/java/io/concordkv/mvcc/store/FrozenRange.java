@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads a range from frozen data, at any revision.
 ///
-/// The first step selects the entries of the answer by their metadata, and checks its size. The
+/// The first step selects the entries of the response by their metadata, and checks its size. The
 /// next steps read their values. Only an order by value reads other values, one at a time.
 final class FrozenRange implements RangeRead {
   /// A step reads about this much.

@@ -131,7 +131,7 @@ public final class MvccStore {
         : cost;
   }
 
-  /// Whether the answer to `mutation` is within the limit in the current state.
+  /// Whether the response to `mutation` is within the limit in the current state.
   public boolean answers(Mutation mutation) {
     return footprint(mutation).answerBytes() <= options.maxChangeAnswerBytes();
   }
@@ -227,7 +227,7 @@ public final class MvccStore {
     evaluation.expect(mutations.size());
     var outcomes = new ArrayList<Outcome>(mutations.size());
     for (var mutation : mutations) {
-      // Earlier mutations of the batch may have made the answer larger.
+      // Earlier mutations of the batch may have made the response larger.
       boolean answered = answers(mutation);
       var outcome = evaluation.apply(answered ? mutation : ChangeOnly.of(mutation));
       reached.accept(revision());

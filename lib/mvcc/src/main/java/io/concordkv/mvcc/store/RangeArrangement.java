@@ -57,7 +57,7 @@ final class RangeArrangement {
         && query.target() != RangeQuery.SortTarget.VALUE;
   }
 
-  /// The number of pairs that decide the answer: one more than its limit, which tells `more`.
+  /// The number of pairs that decide the response: one more than its limit, which tells `more`.
   static long keeps(RangeQuery query) {
     return query.countOnly()
         ? 0
@@ -73,8 +73,8 @@ final class RangeArrangement {
     return ranksByIndex(query) && query.target() == RangeQuery.SortTarget.KEY && !query.filters();
   }
 
-  /// The entries that decide the answer to `query`, in key order. For an order by value, these are
-  /// all that it compares.
+  /// The entries that decide the response to `query`, in key order. For an order by value, these
+  /// are all that it compares.
   static List<LiveEntry> select(RangeQuery query, LiveView live) {
     return select(query, live, query.span(), ranksByIndex(query) ? keeps(query) : fetches(query));
   }

@@ -17,7 +17,7 @@ import java.util.List;
 ///
 /// For a guarded commit both branches are estimated and the larger one counts.
 ///
-/// @param answerBytes memory for the answer, on the member that answers
+/// @param answerBytes memory for the response, on the member that responds
 /// @param changeBytes memory on every member for the values to read and the keys to delete when the
 ///   change is applied
 /// @param keys the number of keys to visit one by one: to compare them, to return them from a
@@ -26,7 +26,7 @@ public record RequestFootprint(long answerBytes, long changeBytes, long keys) {
   /// The cost of a request that reads nothing and changes at most one key.
   public static final RequestFootprint NONE = new RequestFootprint(0, 0, 0);
 
-  /// Overhead of a pair in an answer, in addition to its key and value.
+  /// Overhead of a pair in a response, in addition to its key and value.
   static final int PAIR_BYTES = 256;
 
   /// Memory of a deleted key until it is written: its event and two rows.
@@ -49,7 +49,7 @@ public record RequestFootprint(long answerBytes, long changeBytes, long keys) {
         Math.max(keys, other.keys));
   }
 
-  /// The memory of a pair in an answer.
+  /// The memory of a pair in a response.
   static long bytes(LiveEntry entry, boolean value) {
     return (long) PAIR_BYTES + entry.key().length() + (value ? entry.valueBytes() : 0);
   }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads stored versions from a frozen view, on a worker.
 ///
 /// A stored value is a slice of its table block. The reader returns a copy, because the limits for
-/// answers count the value and not the block.
+/// responses count the value and not the block.
 final class VersionReader {
   /// Up to this many keys are looked up one by one; more are found with one cursor.
   private static final int FEW = 4;
@@ -62,7 +62,7 @@ final class VersionReader {
 
   /// The result of a range before its arrangement.
   ///
-  /// @param pairs those that decide the answer
+  /// @param pairs those that decide the response
   /// @param count the number of all pairs
   record Scan(List<KeyValue> pairs, long count) {}
 
@@ -145,7 +145,7 @@ final class VersionReader {
     }
   }
 
-  /// Adds `bytes` to the size of the answer, and fails above its limit.
+  /// Adds `bytes` to the size of the response, and fails above its limit.
   void count(long bytes) {
     answerBytes += bytes;
     if (answerBytes > maxAnswerBytes) {

@@ -228,7 +228,7 @@ public final class WatchHub {
     return events.getFirst().pair().modRevision();
   }
 
-  /// Lets `stream` answer its requests for progress after further events.
+  /// Lets `stream` respond to its requests for progress after further events.
   void awaitProgress(WatchStream stream) {
     awaitingProgress.add(stream);
   }
@@ -472,7 +472,7 @@ public final class WatchHub {
     }
     watch.next = Math.max(watch.next, history.through() + 1);
     boolean all = history.through() == frozen && recent.complete() && sendRecent(watch);
-    // The consumer may close the stream when it receives an answer.
+    // The consumer may close the stream when it receives a response.
     if (watch.state == RegisteredWatch.State.LAGGING) {
       if (all) {
         sync(watch);

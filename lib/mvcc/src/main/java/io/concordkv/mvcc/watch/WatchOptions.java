@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /// @param progressInterval the interval of progress notifications to an idle watch that requested
 ///   them
-/// @param maxResponseBytes larger answers are split for watches that accept fragments
+/// @param maxResponseBytes larger responses are split for watches that accept fragments
 /// @param catchUpRevisions the maximum number of revisions that a lagging watch gets in one step,
 ///   and of events of a long deletion that a watch gets without such a step
 /// @param catchUpWatches the maximum number of lagging watches of ranges that share one step

@@ -2,9 +2,9 @@ package io.concordkv.mvcc.watch;
 
 import org.jspecify.annotations.Nullable;
 
-/// Receives the answers of a watch stream. Called on the loop.
+/// Receives the responses of a watch stream. Called on the loop.
 public interface WatchSink {
-  /// Whether the consumer can take another answer without unbounded buffering. After it returned
+  /// Whether the consumer can take another response without unbounded buffering. After it returned
   /// false, the owner of the consumer calls [WatchStream#drained()] once there is room again.
   boolean ready();
 
@@ -26,6 +26,7 @@ public interface WatchSink {
   /// closes the stream.
   default void release(long bytes) {}
 
-  /// The client must log in again. The consumer passes no further answer on, and closes the stream.
+  /// The client must log in again. The consumer passes no further response on, and closes the
+  /// stream.
   default void sessionEnded() {}
 }

@@ -22,14 +22,14 @@ public final class WatchStream implements AutoCloseable {
   private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
   private static final String DUPLICATE = "mvcc: duplicate watch ID provided on the WatchStream";
 
-  // Approximate overhead of an answer and a pair, in addition to the bytes of keys and values.
+  // Approximate overhead of a response and a pair, in addition to the bytes of keys and values.
   private static final long ANSWER_BYTES = 32;
   private static final long PAIR_BYTES = 40;
 
   /// Memory of a watch without its keys, with its places in the indexes of the hub.
   private static final long WATCH_BYTES = 560;
 
-  /// Further open requests for progress share an answer.
+  /// Further open requests for progress share a response.
   private static final int MAX_PROGRESS_REQUESTS = 32;
 
   private final WatchHub hub;
@@ -61,7 +61,7 @@ public final class WatchStream implements AutoCloseable {
     this.sink = sink;
   }
 
-  /// Creates a watch. The answer is sent at once: with `created`, and also with `canceled` if the
+  /// Creates a watch. The response is sent at once: with `created`, and also with `canceled` if the
   /// watch is refused.
   public void create(WatchRequest request) {
     create(request, _ -> null);

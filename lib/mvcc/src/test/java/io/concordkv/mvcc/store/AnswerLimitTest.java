@@ -22,7 +22,7 @@ import java.util.Objects;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/// Reads with answers above the memory limit.
+/// Reads with responses above the memory limit.
 final class AnswerLimitTest {
   private static final int KEYS = 20;
   private static final Span ALL = new Span(Bytes.of("a"), Bytes.of("z"));

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 
-/// A change answers like etcd, and loads no more than its footprint.
+/// A change responds like etcd, and loads no more than its footprint.
 final class ChangeMemoryProperty {
   private static final int KEYS = 60;
   private static final int VALUE_BYTES = 10_000;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /// Compares overlapping listings with [EtcdModel]. Each page has options of its own, and changes
 /// come between the start of a read and its end. So the caches of one read meet all other reads.
 final class PagedRangeProperty {
-  /// The ways in which the store answers a page.
+  /// The ways in which the store responds to a page.
   private enum Route {
     CACHED_PAIRS,
     CURRENT_INDEX,

@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The client's end of a stream. It holds a few answers and then has to be drained.
+/// The client's end of a stream. It holds a few responses and then has to be drained.
 final class BoundedSink implements WatchSink {
   private final int capacity;
   private final ArrayDeque<WatchAnswer> held = new ArrayDeque<>();
@@ -37,7 +37,7 @@ final class BoundedSink implements WatchSink {
     held.add(answer);
   }
 
-  /// The client reads at most `count` answers.
+  /// The client reads at most `count` responds.
   void drain(int count) {
     for (int i = 0; i < count && !held.isEmpty(); i++) {
       client.accept(held.removeFirst());

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs random watches on random changes, with slow clients, compactions, purges and snapshots that
-/// replace the content. [WatchedClient] compares each answer with the log.
+/// replace the content. [WatchedClient] compares each response with the log.
 final class WatchHubProperty {
   private static final MvccOptions OPTIONS =
       new MvccOptions(1, 1, 7, 64).withSizes(4, 2, 500).withLongDeletion(2);

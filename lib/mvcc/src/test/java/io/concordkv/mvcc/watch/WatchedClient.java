@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The client of one stream. It compares every answer with the log of changes: events must be
+/// The client of one stream. It compares every response with the log of changes: events must be
 /// ordered, unique, atomic, reliable, resumable, bookmarkable, filtered, and have their previous
 /// pairs.
 final class WatchedClient {

@@ -6,8 +6,8 @@ import io.concordkv.raft.quorum.VoteResult;
 import io.concordkv.raft.read.LeaderLease;
 import io.concordkv.raft.read.ReadRounds;
 
-/// Linearizable reads on the leader. Before the leader answers a read, a quorum has to confirm that
-/// no newer leader can have committed anything. The confirmation is a round of heartbeats
+/// Linearizable reads on the leader. Before the leader responds to a read, a quorum has to confirm
+/// that no newer leader can have committed anything. The confirmation is a round of heartbeats
 /// (ReadIndex, Ongaro 2014, section 6.4) or, with leases enabled, a lease that is still valid
 /// (section 6.4.1). A follower's request replaces the round if it forms a quorum with the leader.
 final class Confirmation {
@@ -37,9 +37,9 @@ final class Confirmation {
     return taken;
   }
 
-  /// Answers a read if its request is a confirmation. The follower has sent it in this term, after
-  /// its reads began. A newer leader that committed anything before then would have needed its vote
-  /// or that of this member. The sender must be trusted.
+  /// Responds to a read if its request is a confirmation. The follower has sent it in this term,
+  /// after its reads began. A newer leader that committed anything before then would have needed
+  /// its vote or that of this member. The sender must be trusted.
   boolean answerAtOnce(Message.ReadIndex request) {
     var result =
         self.quorum.result(member ->
@@ -54,8 +54,8 @@ final class Confirmation {
     return confirmed;
   }
 
-  /// Answers the queued reads if that is possible, otherwise starts a round. Returns the context of
-  /// the new round, or 0 if no heartbeat is needed.
+  /// Responds to the queued reads if that is possible, otherwise starts a round. Returns the
+  /// context of the new round, or 0 if no heartbeat is needed.
   long begin() {
     if (!reads.waiting() || reads.context() != 0 || self.log.committed() < firstOfTerm) {
       return 0;

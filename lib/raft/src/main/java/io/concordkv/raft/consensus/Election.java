@@ -184,7 +184,7 @@ final class Election {
     return self.quorum.result(id -> ballots.getOrDefault(id, Ballot.OPEN));
   }
 
-  /// Answers a request of the current term or, with `pre`, of a later one.
+  /// Responds to a request of the current term or, with `pre`, of a later one.
   void answer(Message.Vote request) {
     boolean free =
         self.vote == request.from()

@@ -5,7 +5,7 @@ import io.concordkv.raft.Message;
 
 /// The follower's side of replication: accepts entries and snapshots and acknowledges them.
 ///
-/// An acknowledgement names the last entry *of the message* that it answers, never the end of the
+/// An acknowledgement names the last entry *of the message* that it responds, never the end of the
 /// log: later entries may come from another leader and conflict. It leaves once everything handed
 /// out before it is durable.
 final class Following {
@@ -80,7 +80,7 @@ final class Following {
       commit(message.commit());
     }
     if (suspicion.suspect() && message.context() != suspicion.nonce()) {
-      // There may be no append to answer, and the leader has to learn of the loss anyway.
+      // There may be no append to respond, and the leader has to learn of the loss anyway.
       self.out.promise(lost(message.from(), self.log.last()));
     }
     // A member that may have forgotten a later leader must not confirm this leader's reads.

@@ -22,7 +22,7 @@ import java.util.function.LongPredicate;
 /// [#settle()] creates the messages that carry entries or a commit index, once per loop iteration.
 /// All proposals and acknowledgements of the iteration share them. An idle follower with the full
 /// log learns a new commit index at once. A follower with appends in flight learns it with its next
-/// append, or after it answered the last one.
+/// append, or after it responded to the last one.
 ///
 /// An entry of this term is committed once a quorum has it, and so are all entries before it. An
 /// entry of an earlier term is never committed by counting replicas (figure 8 of the paper). The

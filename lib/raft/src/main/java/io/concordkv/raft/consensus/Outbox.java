@@ -5,7 +5,7 @@ import io.concordkv.raft.ReadState;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The messages and read answers for the next Ready.
+/// The messages and read responds for the next Ready.
 final class Outbox {
   private final List<Message> messages = new ArrayList<>(2);
   private final List<Message> messagesAfterPersist = new ArrayList<>(2);

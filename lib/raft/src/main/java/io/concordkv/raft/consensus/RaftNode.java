@@ -119,7 +119,7 @@ public final class RaftNode {
               new Message.ReadIndexReply(self.id(), read.from(), self.term, read.token(), 0));
         }
       }
-      // The answer is valid in any term.
+      // The response is valid in any term.
       case Message.ReadIndexReply reply -> self.out.answer(reply.token(), reply.index());
       case Message.Propose proposal -> {
         if (roles.leadership != null) {
@@ -201,7 +201,7 @@ public final class RaftNode {
         : new ProposeResult.NotLeader(self.leader);
   }
 
-  /// Requests a read index. The answer is a [ReadState] with the same token.
+  /// Requests a read index. The response is a [ReadState] with the same token.
   public void readIndex(long token) {
     if (roles.leadership != null) {
       roles.leadership.read(self.id(), token);

@@ -8,9 +8,9 @@ import java.util.random.RandomGenerator;
 /// and its vote. Other members may have relied on them to commit entries or to elect a leader. So
 /// this member makes no promises until nothing depends on the lost state:
 ///
-/// 1. It answers every append with `lost`. The reply names this loss by a random nonce (in `index`)
-///    and the end of the remaining log. The member grants no vote, does not campaign and confirms
-///    no reads.
+/// 1. It responds to every append with `lost`. The reply names this loss by a random nonce (in
+///    `index`) and the end of the remaining log. The member grants no vote, does not campaign and
+///    confirms no reads.
 /// 2. A leader that hears of a new loss resets the member's match index, excludes it from every
 ///    quorum, and appends an empty entry, the barrier. Once the barrier is committed, a quorum
 ///    *without* this member has followed the leader since the loss. Hence this member's votes

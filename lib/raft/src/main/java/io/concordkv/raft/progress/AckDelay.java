@@ -1,7 +1,7 @@
 package io.concordkv.raft.progress;
 
-/// The time that a follower takes to acknowledge entries, in ticks. Only ticks in which it answers
-/// heartbeats count, so the delay describes its disk, not an outage.
+/// The time that a follower takes to acknowledge entries, in ticks. Only ticks in which it responds
+/// to heartbeats count, so the delay describes its disk, not an outage.
 public final class AckDelay {
   /// A follower counts as slow for this many election timeouts after a long delay.
   private static final int SLOW_TIMEOUTS = 60;
@@ -21,7 +21,7 @@ public final class AckDelay {
   /// The ticks for which the follower still counts as slow.
   private int slowTicks;
 
-  /// The follower has answered a heartbeat.
+  /// The follower has responded to a heartbeat.
   public void answered(int heartbeatTicks) {
     answerTicks = heartbeatTicks;
   }

@@ -104,7 +104,7 @@ public final class Progress {
     return sentCommit;
   }
 
-  /// Whether nothing may be sent until the follower answers.
+  /// Whether nothing may be sent until the follower responds.
   public boolean paused() {
     return switch (state) {
       case PROBE -> paused;
@@ -142,7 +142,7 @@ public final class Progress {
     sentCommit = Math.max(sentCommit, Math.min(commit, next - 1));
   }
 
-  /// The follower answered a heartbeat, so lost messages may be sent again.
+  /// The follower responded to a heartbeat, so lost messages may be sent again.
   public void nudge() {
     paused = false;
     nudged = true;

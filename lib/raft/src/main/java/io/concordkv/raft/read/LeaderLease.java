@@ -6,13 +6,13 @@ import java.util.TreeMap;
 
 /// The time in which no other leader can be elected, as the leader computes it.
 ///
-/// A member that answers a heartbeat grants no other vote for an election timeout. Its timeout
+/// A member that responds to a heartbeat grants no other vote for an election timeout. Its timeout
 /// starts when the heartbeat arrives, which is after it was sent. So the lease starts when the
-/// leader sends the newest heartbeat that a quorum answered. It is shorter than the timeout by the
+/// leader sends the newest heartbeat that a quorum responded. It is shorter than the timeout by the
 /// permitted clock drift. A member also abstains for that time after a restart, since it lost its
 /// promises.
 public final class LeaderLease {
-  /// Number of heartbeats that are tracked. Answers to older ones do not extend the lease.
+  /// Number of heartbeats that are tracked. Responses to older ones do not extend the lease.
   private static final int ROUNDS = 64;
 
   private final long nanos;

@@ -8,8 +8,8 @@ import java.util.TreeSet;
 /// The reads that wait on a leader: those of the current round, and later ones that share the next
 /// round.
 ///
-/// A context is never reused, so a delayed answer cannot confirm a round that started after it. A
-/// round answers only reads that arrived before it started, with an index taken at its start.
+/// A context is never reused, so a delayed response cannot confirm a round that started after it. A
+/// round responds only reads that arrived before it started, with an index taken at its start.
 public final class ReadRounds {
   /// The member that asks and its token. Members choose tokens independently of each other.
   public record Read(long member, long token) {}
@@ -76,7 +76,7 @@ public final class ReadRounds {
     return context;
   }
 
-  /// Records an answer. Returns whether it counts for the current round.
+  /// Records a response. Returns whether it counts for the current round.
   public boolean acknowledge(long member, long context) {
     return context != 0 && context == this.context && acknowledged.add(member);
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs one history of operations on a tree map and on all engines with different settings. All
-/// must give the same answers.
+/// must give the same responses.
 class EngineProperty {
   /// One entry of each list is drawn, so that each run has a mixture.
   private static final List<List<Kind>> KINDS =
@@ -371,7 +371,7 @@ class EngineProperty {
           .isTrue();
     }
 
-    /// One engine is measured, which must not change its answers.
+    /// One engine is measured, which must not change its responses.
     private Engine open(int i) {
       var kind = kinds.get(i);
       var env = simulation.env("n" + i);

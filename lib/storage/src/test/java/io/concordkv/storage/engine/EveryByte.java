@@ -31,7 +31,7 @@ public final class EveryByte {
   /// The directory of the store.
   public static final String DIRECTORY = "store";
 
-  /// The store under test. A wrong answer is an [AssertionError].
+  /// The store under test. A wrong response is an [AssertionError].
   public interface Store {
     /// Creates the store on the node `env` and closes it.
     void write(Simulation simulation, Env env);
@@ -139,7 +139,7 @@ public final class EveryByte {
       });
     }
 
-    /// Whether a changed byte causes an error. Otherwise the answer must be exact.
+    /// Whether a changed byte causes an error. Otherwise the response must be exact.
     boolean refuses(String path, int at, int question) {
       int bits = 1 + Math.floorMod(31 * at + SEED, 255);
       disk.corrupt(path, at, bits);

@@ -16,7 +16,7 @@ import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One outgoing call on its own channel: a hello, its answer, then frames in both directions.
+/// One outgoing call on its own channel: a hello, its response, then frames in both directions.
 ///
 /// gRPC may call back on any thread and during other calls, so all events are passed to the
 /// transport's thread.

@@ -6,7 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 
-/// Answers a call for the list of members, like `GET /members` on plain TCP. Such a call has no
+/// Responds to a call for the list of members, like `GET /members` on plain TCP. Such a call has no
 /// hello. A request that is not empty names another path.
 final class GrpcPage extends GrpcSource {
   /// The requested probe, or empty for the list of members.

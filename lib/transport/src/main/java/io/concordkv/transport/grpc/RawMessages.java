@@ -17,7 +17,8 @@ final class RawMessages implements MethodDescriptor.Marshaller<Bytes> {
   static final MethodDescriptor<Bytes, Bytes> CARRY =
       method("Carry", MethodDescriptor.MethodType.BIDI_STREAMING);
 
-  /// The request is empty. The answer is the cluster id (8 bytes) and the list of members in JSON.
+  /// The request is empty. The response is the cluster id (8 bytes) and the list of members in
+  /// JSON.
   static final MethodDescriptor<Bytes, Bytes> MEMBERS =
       method("Members", MethodDescriptor.MethodType.UNARY);
 

@@ -21,7 +21,7 @@ public final class Handshake {
   public static final int ANSWER_BYTES = 11;
   public static final int VERSION = 2;
 
-  /// The group of the frames that carry the hello and the answer of the reverse direction.
+  /// The group of the frames that carry the hello and the response of the reverse direction.
   static final long REVERSE_GROUP = -1;
 
   private static final int MAGIC = 0x434B5650; // "CKVP"
@@ -102,13 +102,13 @@ public final class Handshake {
     return out.u32(out.crc(0)).finish();
   }
 
-  /// Null if the bytes are not a valid answer.
+  /// Null if the bytes are not a valid response.
   public static @Nullable Answer readAnswer(Bytes answer) {
     int code = genuine(answer, ANSWER_BYTES) ? answer.at(ANSWER_BYTES - CRC_BYTES - 1) : -1;
     return code >= 0 && code < Answer.BY_CODE.length ? Answer.BY_CODE[code] : null;
   }
 
-  /// The error message for an answer other than "welcome".
+  /// The error message for a response other than "welcome".
   public static String refusal(@Nullable Answer answer) {
     Check.that(answer != Answer.WELCOME, "the answer is a refusal");
     return "refused: " + (answer == null ? "no peer listens at this address" : answer.text);
@@ -120,7 +120,7 @@ public final class Handshake {
         .formatted(said.from(), said.cluster(), said.version(), said.to(), answer.name());
   }
 
-  /// Sends a hello or an answer on an open connection.
+  /// Sends a hello or a response on an open connection.
   static void sendReverse(Line line, Lane lane, Bytes message) {
     var frame = new Frame(lane, REVERSE_GROUP, 0, message);
     line.write(List.of(frame), FrameCodec.encodedBytes(frame), () -> {});

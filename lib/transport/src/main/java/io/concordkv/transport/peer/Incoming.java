@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One connection that a peer opened. It answers the hello and reads frames. Called on the thread
-/// of the [PeerHost].
+/// One connection that a peer opened. It responds to the hello and reads frames. Called on the
+/// thread of the [PeerHost].
 public final class Incoming {
   /// The transport-specific part of the connection.
   public interface Source {
@@ -51,8 +51,9 @@ public final class Incoming {
     reader = new FrameReader(config, thread, inbox, new Reading());
   }
 
-  /// Returns the answer to the first bytes of a peer. Null if they are not a hello; the connection
-  /// is then already closed. After any answer but a welcome, the caller closes the connection.
+  /// Returns the response to the first bytes of a peer. Null if they are not a hello; the
+  /// connection is then already closed. After any response but a welcome, the caller closes the
+  /// connection.
   public Handshake.@Nullable Answer greet(Bytes words) {
     var said = Handshake.readHello(words);
     if (said == null) {

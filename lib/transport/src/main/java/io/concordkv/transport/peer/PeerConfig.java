@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
 ///   ([#queueBytes(Lane)])
 /// @param firstBackoff the wait after the first failed dial; it doubles after each further failure
 /// @param maxBackoff the longest wait between two dials
-/// @param timeout limit for a dial, for the hello and its answer, and for the peer's TCP to
+/// @param timeout limit for a dial, for the hello and its response, and for the peer's TCP to
 ///   acknowledge sent data
 /// @param random spreads the dials over time; used only by the transport's thread
 /// @param problems receives messages for the log, on the transport's thread

@@ -214,7 +214,7 @@ public final class PeerTransport implements Transport {
     }
   }
 
-  /// A peer has refused a hello of this node. Null: its answer was invalid.
+  /// A peer has refused a hello of this node. Null: its response was invalid.
   void refused(Handshake.@Nullable Answer why) {
     if (why == Handshake.Answer.REMOVED) {
       expelled(Expulsion.REMOVED);

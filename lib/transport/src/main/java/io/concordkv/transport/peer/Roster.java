@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// @param directoryIds the directory id of each member; a node with another one has lost its data
 ///   and is refused
 /// @param removed the ids of removed members, which are refused permanently
-/// @param page the answer to `GET /members`
+/// @param page the response to `GET /members`
 /// @param furtherAddresses the other addresses of peers that have several
 public record Roster(
     SortedMap<Long, InetSocketAddress> peers,

@@ -19,7 +19,7 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import java.net.InetSocketAddress;
 import java.util.List;
 
-/// An outgoing TCP connection: sends a hello, waits for the answer, and then reads the frames of
+/// An outgoing TCP connection: sends a hello, waits for the response, and then reads the frames of
 /// the reverse direction.
 @SuppressWarnings("FutureReturnValueIgnored") // a failure closes the connection
 final class TcpLine extends ByteToMessageDecoder implements Line {

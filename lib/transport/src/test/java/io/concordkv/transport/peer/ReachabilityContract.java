@@ -265,7 +265,7 @@ public abstract class ReachabilityContract {
     var two = open(2, new Certificates(null, accepting == null ? null : client));
     oneWay(one, two);
     loop.runUntil(() -> one.inboundOnly(2) != null);
-    // A permitted hello has left by now. These frames give it and its answer the time to arrive.
+    // A permitted hello has left by now. These frames give it and its response the time to arrive.
     for (int i = 0; i < 20; i++) {
       deliver(two, 1, Lane.CONTROL);
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class LdapAuthenticator implements Authenticator {
   private static final String NAME = "{}";
 
-  /// Servers answer with these for wrong passwords and for unknown, locked or disabled accounts.
+  /// Servers respond with these for wrong passwords and for unknown, locked or disabled accounts.
   private static final Set<ResultCode> REFUSALS =
       Set.of(
           ResultCode.INVALID_CREDENTIALS,

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// One run: a cluster under load and faults, followed by the checks of its answers and data.
+/// One run: a cluster under load and faults, followed by the checks of its responses and data.
 public final class ChaosRun {
   private static final Duration PATIENCE = Duration.ofMillis(1500);
   private static final int REGISTER_CLIENTS = 6;
@@ -91,7 +91,7 @@ public final class ChaosRun {
 
       var trouble = new FaultSchedule(cluster, chance.split());
       try {
-        // On a busy machine, the faults could otherwise leave no answer to check.
+        // On a busy machine, the faults could otherwise leave no response to check.
         RealCluster.eventually("a first write is acknowledged", () -> once.acknowledged() > 0);
         long begun = System.nanoTime();
         trouble.until(() -> System.nanoTime() - begun - duration.toNanos() >= 0);

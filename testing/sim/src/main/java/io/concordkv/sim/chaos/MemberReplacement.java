@@ -17,7 +17,7 @@ final class MemberReplacement {
   private final RealCluster cluster;
   private final Consumer<String> note;
 
-  /// Client for the other nodes. The new member may be a learner, which does not answer these
+  /// Client for the other nodes. The new member may be a learner, which does not respond to these
   /// requests.
   private @Nullable ConcordClient client;
 

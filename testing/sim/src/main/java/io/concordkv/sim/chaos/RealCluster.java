@@ -244,7 +244,7 @@ final class RealCluster implements AutoCloseable {
           return i;
         }
       } catch (ClientException unanswered) {
-        // The next node may answer.
+        // The next node may respond.
       }
     }
     return -1;

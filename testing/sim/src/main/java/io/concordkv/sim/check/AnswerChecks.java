@@ -3,7 +3,7 @@ package io.concordkv.sim.check;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 
-/// Names of the checks that compare the answers to clients with the model.
+/// Names of the checks that compare the responses to clients with the model.
 public final class AnswerChecks {
   public static final String PUT = "model.put";
   public static final String DELETE = "model.delete";
@@ -25,7 +25,7 @@ public final class AnswerChecks {
     };
   }
 
-  /// Whether `commit` only reads. A member answers such a commit without the log.
+  /// Whether `commit` only reads. A member responds to such a commit without the log.
   public static boolean readsOnly(Operation.GuardedCommit commit) {
     return commit.success().stream().allMatch(Operation.Range.class::isInstance)
         && commit.failure().stream().allMatch(Operation.Range.class::isInstance);

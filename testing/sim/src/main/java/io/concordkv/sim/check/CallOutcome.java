@@ -5,14 +5,14 @@ public sealed interface CallOutcome {
   /// The call was executed, and the key held `before` at that time.
   record Saw(long before) implements CallOutcome {}
 
-  /// The call was executed. The answer did not include the previous value.
+  /// The call was executed. The response did not include the previous value.
   record Done() implements CallOutcome {}
 
-  /// The comparison of an [KeyAction.CompareAndPut] failed. The answer did not include the current
-  /// value.
+  /// The comparison of an [KeyAction.CompareAndPut] failed. The response did not include the
+  /// current value.
   record Refused() implements CallOutcome {}
 
-  /// No answer. The call may take effect at any time after the request, or never.
+  /// No response. The call may take effect at any time after the request, or never.
   record Unknown() implements CallOutcome {}
 
   /// Whether this outcome is valid for `action` on a key that held `before`.

@@ -7,7 +7,7 @@ public sealed interface HistoryVerdict {
   record Linearizable() implements HistoryVerdict {}
 
   /// No order of `calls`, all to one key, explains their outcomes. The last call is the one without
-  /// an explanation. Without it and all later answers, a valid order exists.
+  /// an explanation. Without it and all later responses, a valid order exists.
   record Violation(String key, List<RecordedCall> calls) implements HistoryVerdict {
     public Violation {
       calls = List.copyOf(calls);

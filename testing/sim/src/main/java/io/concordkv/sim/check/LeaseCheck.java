@@ -135,7 +135,7 @@ public final class LeaseCheck {
                 .formatted(lease, life.renewed, life.ttlNanos, ended));
   }
 
-  /// Checks the answer to a renewal.
+  /// Checks the response to a renewal.
   ///
   /// @param ttl in seconds; 0 if the renewal was refused
   public void renewed(Ask ask, long ttl) {
@@ -155,7 +155,7 @@ public final class LeaseCheck {
     }
   }
 
-  /// Checks the answer that a lease does not exist. An unrevoked lease exists until its TTL has
+  /// Checks the response that a lease does not exist. An unrevoked lease exists until its TTL has
   /// passed. A member may not know a lease yet that was granted after the request.
   private void refused(Ask ask, @Nullable Life life) {
     Violation.unless(
@@ -187,7 +187,7 @@ public final class LeaseCheck {
     }
     Violation.unless(
         !ask.ended, NOT_RENEWED, () -> ask + " has " + state + ", its end was told before");
-    // The member may have answered before a renewal that was requested later and answered earlier.
+    // The member may have responded before a renewal that was requested later and answered earlier.
     long ends = life == null ? 0 : life.endsFrom(Math.max(ask.renewed, life.granted.nanos()));
     long left = life == null ? -1 : (ends - nanos.getAsLong()) / 1_000_000_000L - 1;
     Violation.unless(

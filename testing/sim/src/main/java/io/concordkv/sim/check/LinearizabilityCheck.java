@@ -54,9 +54,9 @@ public final class LinearizabilityCheck {
     return new OrderSearch(relevance.filter(calls), relevance, maxSteps).run();
   }
 
-  /// The calls up to the first answer without an explanation.
+  /// The calls up to the first response without an explanation.
   ///
-  /// Calls without an answer by that time count as unknown. So the check of each prefix uses only
+  /// Calls without a response by that time count as unknown. So the check of each prefix uses only
   /// the information of that moment. Every prefix of an explicable prefix is explicable too, hence
   /// the bisection.
   private static List<RecordedCall> firstInexplicable(List<RecordedCall> calls, long maxSteps) {

@@ -7,7 +7,7 @@ import java.util.TreeSet;
 /// The values of a history that calls have seen. A write with an unseen value leaves the search
 /// fewer choices. That keeps the search short after a long partition or with many writers.
 ///
-/// A refused comparison may have met any value if its answer does not include that value. A key
+/// A refused comparison may have met any value if its response does not include that value. A key
 /// with such a call therefore has no unseen values.
 final class ObservedValues {
   private final boolean blind;

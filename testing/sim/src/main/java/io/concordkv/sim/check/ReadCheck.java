@@ -12,9 +12,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Checks the answers to reads. Each answer names the revision of the read. That revision must have
-/// been current at some time between request and answer. The answer must equal the model's content
-/// at that revision.
+/// Checks the responses to reads. Each response names the revision of the read. That revision must
+/// have been current at some time between request and respond. The response must equal the model's
+/// content at that revision.
 public final class ReadCheck {
   public static final String STALE = "I12 stale-read";
   public static final String FUTURE = "model.future-revision";
@@ -27,7 +27,7 @@ public final class ReadCheck {
 
   /// A read request.
   ///
-  /// @param revision the lowest revision that the answer may come from
+  /// @param revision the lowest revision that the response may come from
   /// @param compacted the known compaction revision; lower revisions were already unreadable
   public record Ask(String node, long member, long revision, long compacted) {}
 
@@ -62,7 +62,7 @@ public final class ReadCheck {
     return new Ask(node, member, revision, compacted);
   }
 
-  /// Checks I12 as soon as the answer arrives.
+  /// Checks I12 as soon as the response arrives.
   public void fresh(Ask ask, long revision) {
     Violation.unless(
         revision >= ask.revision,
@@ -121,7 +121,7 @@ public final class ReadCheck {
     });
   }
 
-  /// Checks the answers since the last call, like [WriteCheck#judge()].
+  /// Checks the responses since the last call, like [WriteCheck#judge()].
   public void judge() {
     for (var claim = claims.poll(); claim != null; claim = claims.poll()) {
       claim.run();

@@ -5,7 +5,7 @@ import io.concordkv.base.Check;
 /// One call of one client to one key, with its outcome.
 ///
 /// @param invoked the time of the request, on any scale that all calls share
-/// @param returned the time of the answer; [#NEVER] without an answer
+/// @param returned the time of the response; [#NEVER] without a response
 public record RecordedCall(
     int client, String key, KeyAction action, CallOutcome outcome, long invoked, long returned) {
   public static final long ABSENT = 0;

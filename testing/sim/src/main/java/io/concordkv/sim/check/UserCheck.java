@@ -12,18 +12,18 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Checks the answers to users and to their administrator against the committed log.
+/// Checks the responses to users and to their administrator against the committed log.
 ///
-/// Permissions change while requests run. So a user may get an answer if it had the permission at
-/// some time between the request and the answer, and a refusal if it lacked it at some time.
+/// Permissions change while requests run. So a user may get a response if it had the permission at
+/// some time between the request and the response, and a refusal if it lacked it at some time.
 public final class UserCheck {
-  /// Only users with the permission get an answer.
+  /// Only users with the permission get a response.
   public static final String PERMITTED = "auth.permitted";
 
   /// Only users without the permission are refused.
   public static final String REFUSED = "auth.refused";
 
-  /// The answer to a change of users is its outcome in the log.
+  /// The response to a change of users is its outcome in the log.
   public static final String CHANGED = "auth.changed";
 
   private final ModelReplay replay;
@@ -42,7 +42,7 @@ public final class UserCheck {
 
   /// The permission that a request needs.
   public interface Need {
-    /// Returns the reason why `by` may not have the answer after `step`, or null.
+    /// Returns the reason why `by` may not have the response after `step`, or null.
     @Nullable ErrorCode refusal(Principal by, ReplayStep step);
   }
 
@@ -55,7 +55,7 @@ public final class UserCheck {
     return told;
   }
 
-  /// The user got an answer.
+  /// The user got a response.
   public void answered(Ask ask, Need need) {
     Violation.unless(
         some(ask, need, true), PERMITTED, () -> ask + " was answered: " + states(ask.from));
@@ -100,7 +100,7 @@ public final class UserCheck {
     return "from entry " + from + " on " + states;
   }
 
-  /// Checks the answer to a change of users.
+  /// Checks the response to a change of users.
   ///
   /// @param after index of the last entry that was committed before the request
   /// @param refusal null: the change was made

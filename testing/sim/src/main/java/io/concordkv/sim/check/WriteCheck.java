@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Checks I15 and the answers to writes against the committed log:
+/// Checks I15 and the responses to writes against the committed log:
 ///
-/// - An acknowledged write is in the log once. Its answer equals the model's result at that
+/// - An acknowledged write is in the log once. Its response equals the model's result at that
 ///   position.
 /// - A refused write is not in the log.
 /// - An unanswered write is in the log at most once.
@@ -117,7 +117,7 @@ public final class WriteCheck {
     claims.add(() -> claim(ask, code));
   }
 
-  /// Checks the answers since the last call. Call this after each event, once the replay has all
+  /// Checks the responses since the last call. Call this after each event, once the replay has all
   /// entries committed so far.
   public void judge() {
     for (var claim = claims.poll(); claim != null; claim = claims.poll()) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param on toggles that are on whatever the seed draws. They exclude the toggles that cannot be
 ///   combined with them
 /// @param off toggles that the seed may not switch on
-/// @param beyond whether damage is unbounded, so that only wrong answers count as failures, not
+/// @param beyond whether damage is unbounded, so that only wrong responses count as failures, not
 ///   missing ones
 public record RunSetup(
     long seed,

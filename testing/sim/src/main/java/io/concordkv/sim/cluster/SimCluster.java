@@ -69,7 +69,7 @@ public final class SimCluster {
     return new SimNode(name, founder);
   }
 
-  /// Time after the answer to a leader's heartbeat in which a member votes for no other node. The
+  /// Time after the response to a leader's heartbeat in which a member votes for no other node. The
   /// unit is nanoseconds of simulated time. One tick is subtracted, because the first tick may come
   /// at once.
   public long promiseNanos(SimNode node) {
@@ -179,7 +179,7 @@ public final class SimCluster {
     return sound().stream().filter(node -> !node.witness).toList();
   }
 
-  /// Running nodes that can answer clients, so no witnesses.
+  /// Running nodes that can respond to clients, so no witnesses.
   public List<SimNode> serving() {
     return up().stream().filter(node -> !node.witness).toList();
   }

@@ -76,7 +76,7 @@ public final class SimNode {
     return retired;
   }
 
-  /// Whether the node is a witness, which has no data to answer clients.
+  /// Whether the node is a witness, which has no data to respond to clients.
   public boolean witness() {
     return witness;
   }

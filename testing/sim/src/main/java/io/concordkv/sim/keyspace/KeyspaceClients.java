@@ -70,8 +70,8 @@ public final class KeyspaceClients {
     long tried;
     long acknowledged;
 
-    /// Whether a write has no answer. If none comes, the number of later writes would be uncertain,
-    /// so the key gets no more.
+    /// Whether a write has no response. If none comes, the number of later writes would be
+    /// uncertain, so the key gets no more.
     boolean writes;
 
     Register(String key) {
@@ -380,7 +380,7 @@ public final class KeyspaceClients {
     return node.hosted().stream().noneMatch(shard -> map.wasDropped(shard.id()));
   }
 
-  /// Reads every key at every member of its shard. Returns the keys without an answer so far.
+  /// Reads every key at every member of its shard. Returns the keys without a response so far.
   public Set<String> readEverything() {
     var open = new TreeSet<String>();
     for (var node : cluster.keepers()) {
@@ -399,7 +399,7 @@ public final class KeyspaceClients {
     return open;
   }
 
-  /// Reads until there is an answer: a node may have too many requests.
+  /// Reads until there is a response: a node may have too many requests.
   private void readAtLast(HostedShard shard, Register register, Runnable done) {
     read(
         shard,

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// A failure that leaves a machine running: its process answers, but a part of it does not work.
+/// A failure that leaves a machine running: its process responds, but a part of it does not work.
 public interface PartialFailure {
   /// A failure in progress.
   ///

@@ -20,8 +20,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Executable model of etcd's rules. It applies one command after another and returns the answer to
-/// each. It is slow and simple by design. It answers for any past revision, compacted or not.
+/// Executable model of etcd's rules. It applies one command after another and returns the response
+/// to each. It is slow and simple by design. It responds for any past revision, compacted or not.
 public final class ApiModel {
   private static final Span EVERYTHING = Span.prefix(Bytes.EMPTY);
   private static final KeyValue MISSING = new KeyValue(Bytes.EMPTY, 0, 0, 0, 0, Bytes.EMPTY);
@@ -69,14 +69,14 @@ public final class ApiModel {
     return all(revision).stream().filter(pair -> pair.lease() == lease).map(KeyValue::key).toList();
   }
 
-  /// The answer to `query` while the keyspace is at revision `now`. The query's own revision must
+  /// The response to `query` while the keyspace is at revision `now`. The query's own revision must
   /// be neither compacted nor in the future.
   public Result.Ranged range(RangeQuery query, long now) {
     long at = query.revision() <= 0 ? now : query.revision();
     return RangeModel.answer(query, versions.all(query.span(), at), now);
   }
 
-  /// The answer to a guarded commit of ranges while the keyspace is at revision `now`.
+  /// The response to a guarded commit of ranges while the keyspace is at revision `now`.
   public Result.Committed read(Operation.GuardedCommit commit, long now) {
     boolean holds = holds(commit, now);
     var results = new ArrayList<Result>();

@@ -47,7 +47,7 @@ public final class ModelReplay {
     this.nanos = nanos;
   }
 
-  /// The model after the last entry. It also answers for every earlier revision.
+  /// The model after the last entry. It also responds for every earlier revision.
   public ApiModel model() {
     return model;
   }

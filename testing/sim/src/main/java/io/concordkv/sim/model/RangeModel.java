@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Computes the answer to a range query from all pairs in its span.
+/// Computes the response to a range query from all pairs in its span.
 final class RangeModel {
   private RangeModel() {}
 

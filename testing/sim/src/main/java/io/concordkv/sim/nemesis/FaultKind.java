@@ -49,7 +49,7 @@ enum FaultKind {
   MAJORITY_DOWN(SwarmToggle.BLACKOUTS),
   PAUSE(SwarmToggle.PAUSES),
   /// A pause between two steps that are close in time. A leader may pause between its leadership
-  /// check and the answer to a read.
+  /// check and the response to a read.
   PAUSE_AT_EVENT(SwarmToggle.PAUSES, 2),
   SLOW_NODE(SwarmToggle.SLOW_NODES),
   SLOW_DISK(SwarmToggle.SLOW_NODES),

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Adds, promotes, replaces and removes members, regardless of other faults. A node may refuse such
-/// a request, and an answer may never come.
+/// a request, and a response may never come.
 final class MembershipFaults {
   private static final int MAX_MEMBERS = 7;
   private static final int MAX_REPLACED = 3;

@@ -14,7 +14,7 @@ public sealed interface NetworkFault {
   /// [SimNetwork#useConnections].
   ///
   /// @param usable the one interface that still works, modulo their number; negative: none
-  /// @param silent whether a dial gets no answer, instead of a refusal
+  /// @param silent whether a dial gets no response, instead of a refusal
   record Undialable(LinkSet route, int usable, boolean silent) implements NetworkFault {
     boolean blocks(long from, long to, int toInterface) {
       return route.covers(from, to)

@@ -46,7 +46,7 @@ final class SimConnections {
   private int lives;
 
   /// @param timeout limit of a dial, and of the life of a connection that carries nothing
-  /// @param cut the links on which a dial gets no answer
+  /// @param cut the links on which a dial gets no response
   SimConnections(Simulation simulation, Duration timeout, Firewall firewall, LinkSet cut) {
     this.simulation = simulation;
     this.timeout = timeout;

@@ -45,7 +45,7 @@ final class KeyWriters {
     }
   }
 
-  /// Stops, and waits for the answers. A dead member gives none.
+  /// Stops, and waits for the responses. A dead member gives none.
   void pause() {
     active = false;
     var _ = simulation.runUntil(open::isEmpty, Duration.ofSeconds(8));

@@ -29,7 +29,7 @@ public final class DisruptionCheck implements FrameObserver {
     Object life;
     RaftStatus now;
 
-    /// Time of its last answer to a heartbeat in this life. A closed connection resets it.
+    /// Time of its last response to a heartbeat in this life. A closed connection resets it.
     long heardNanos = Long.MIN_VALUE;
 
     /// The sender of that heartbeat, and its term.
@@ -54,8 +54,8 @@ public final class DisruptionCheck implements FrameObserver {
   }
 
   /// @param nanos the simulation time in nanoseconds
-  /// @param freshNanos the time after an answer to a leader in which a member grants no PreVote, in
-  ///   nanoseconds; 0 for no such check
+  /// @param freshNanos the time after a response to a leader in which a member grants no PreVote,
+  ///   in nanoseconds; 0 for no such check
   DisruptionCheck(LongSupplier nanos, long freshNanos) {
     this.nanos = nanos;
     this.freshNanos = freshNanos;
@@ -65,7 +65,7 @@ public final class DisruptionCheck implements FrameObserver {
   ///
   /// @param nanos the simulation time in nanoseconds
   public static DisruptionCheck of(LongSupplier nanos, SwarmConfig swarm) {
-    // A paused or slow node may answer long after it received a message. Then times prove nothing.
+    // A paused or slow node may respond long after it received a message. Then times prove nothing.
     boolean steady = !swarm.has(SwarmToggle.PAUSES) && !swarm.has(SwarmToggle.SLOW_NODES);
     return new DisruptionCheck(nanos, steady ? swarm.config().electionTimeout().toNanos() / 2 : 0);
   }
@@ -146,7 +146,7 @@ public final class DisruptionCheck implements FrameObserver {
         !cut
             && voter.heardNanos != Long.MIN_VALUE
             // A member that has heard of a later term knows no leader. The reply to an earlier
-            // PreVote may leave after the heartbeat answer, once the vote is durable.
+            // PreVote may leave after the heartbeat response, once the vote is durable.
             && reply.term() > voter.leaderTerm
             && voter.now.hardState().term() == voter.leaderTerm
             // A removed leader does not count.

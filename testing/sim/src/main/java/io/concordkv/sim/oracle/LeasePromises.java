@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks I20 separately for voters and leaders.
 ///
-/// With the answer to a heartbeat, a voter promises to vote for no other member for one election
+/// With the response to a heartbeat, a voter promises to vote for no other member for one election
 /// timeout. The voter counts that time by its own clock, from the arrival of the heartbeat. This
-/// check counts from the sending of the heartbeat, because an answer may leave late. Both sides can
-/// rely on that time only.
+/// check counts from the sending of the heartbeat, because a response may leave late. Both sides
+/// can rely on that time only.
 ///
 /// - A voter keeps its promise through restarts, new terms and member changes, unless a leader
 ///   orders the election.
@@ -89,7 +89,7 @@ public final class LeasePromises implements FrameObserver {
   /// Checks a member. Call this after every event of its loop.
   ///
   /// @param promiseNanos the shortest duration of its promises, in simulation time
-  /// @param lease whether the member is alive and may answer reads by its lease
+  /// @param lease whether the member is alive and may respond to reads by its lease
   public void look(RaftStatus now, long promiseNanos, BooleanSupplier lease) {
     var voter = voters.computeIfAbsent(now.id(), _ -> new Voter(promiseNanos));
     var state = now.hardState();

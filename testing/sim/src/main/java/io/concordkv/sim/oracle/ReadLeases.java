@@ -6,9 +6,9 @@ import io.concordkv.sim.violation.Violation;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
-/// Checks I20: no member leads a term while an earlier leader may still answer reads by its lease.
-/// A stale read (I12) needs a client at that moment. So this check finds a wrong lease much sooner
-/// than I12.
+/// Checks I20: no member leads a term while an earlier leader may still respond to reads by its
+/// lease. A stale read (I12) needs a client at that moment. So this check finds a wrong lease much
+/// sooner than I12.
 public final class ReadLeases {
   private final TreeMap<Long, Reign> leaders = new TreeMap<>();
   private long newestTerm;

@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// Reads with a bounded staleness at random replicas. An answer must have each revision that any
+/// Reads with a bounded staleness at random replicas. A response must have each revision that any
 /// replica had applied when the bound began.
 final class BoundedReads {
   static final String STALENESS = "read.staleness";

@@ -80,7 +80,7 @@ final class GrowingKeyspace {
     return node.hosted(choice.apply(chance.nextInt(4) == 0 ? any(routers) : router).id());
   }
 
-  /// Sends a request once. Without an answer in time, `failed` runs.
+  /// Sends a request once. Without a response in time, `failed` runs.
   <T> void call(
       Function<ShardRouter, ShardDescriptor> choice,
       BiConsumer<HostedShard, Reply<Answer<T>>> request,
@@ -116,7 +116,7 @@ final class GrowingKeyspace {
     call(router -> router.shard(key), (shard, reply) -> shard.write(change, reply), done, failed);
   }
 
-  /// Reads the version of a key linearizably, until there is an answer; 0: the key is missing.
+  /// Reads the version of a key linearizably, until there is a response; 0: the key is missing.
   void version(Bytes key, LongConsumer done) {
     this.<Result.Ranged>call(
         router -> router.shard(key),

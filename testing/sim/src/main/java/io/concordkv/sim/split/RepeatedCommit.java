@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A commit that creates three keys without a condition. It is sent again later, even after its
-/// answer, so it often reaches the half of a former coordinator.
+/// response, so it often reaches the half of a former coordinator.
 final class RepeatedCommit {
   private final GrowingKeyspace keyspace;
   private final List<Bytes> keys;

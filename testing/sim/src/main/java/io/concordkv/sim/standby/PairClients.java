@@ -109,7 +109,7 @@ final class PairClients {
     site().store(keyspace).ifPresent(store -> request.accept(keyspace, store));
   }
 
-  /// Gives `then` the answer of a primary, with the generation in which that was the primary.
+  /// Gives `then` the response of a primary, with the generation in which that was the primary.
   private <T> Reply<T> served(Node node, BiConsumer<T, Long> then) {
     long start = simulation.nanos();
     boolean odd = first.nodes().contains(node);
@@ -208,8 +208,8 @@ final class PairClients {
     }
   }
 
-  /// Some commits are sent again although they have succeeded, as after a lost answer. Commits with
-  /// three keys add to them.
+  /// Some commits are sent again although they have succeeded, as after a lost response. Commits
+  /// with three keys add to them.
   private void send(Write write, Bytes key, int attempt) {
     site()
         .any()

@@ -11,11 +11,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/// The answers that clients got from both clusters, and the checks of them.
+/// The responses that clients got from both clusters, and the checks of them.
 final class PairHistory {
   private final Simulation simulation;
 
-  /// The time of the first answer of each generation.
+  /// The time of the first response of each generation.
   private final TreeMap<Long, Long> openedNanos = new TreeMap<>();
 
   /// The revisions that each failover has promised, by the generation that it ended.

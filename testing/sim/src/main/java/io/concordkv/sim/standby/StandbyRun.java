@@ -410,7 +410,7 @@ public final class StandbyRun {
     }
   }
 
-  /// Returns the answer, or nothing after a failure.
+  /// Returns the response, or nothing after a failure.
   private <T> List<T> ask(SimSite site, BiConsumer<Node, Reply<T>> command) {
     var answers = new ArrayList<T>();
     var errors = new ArrayList<ConcordException>();

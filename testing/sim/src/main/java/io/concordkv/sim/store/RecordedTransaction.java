@@ -26,11 +26,11 @@ final class RecordedTransaction {
   /// Number of its commit; 0 if it has none.
   long number;
 
-  /// Whether the client received a successful answer.
+  /// Whether the client received a successful response.
   boolean committed;
 
   /// @param before newest visible commit at the request
-  /// @param after newest visible commit at the answer
+  /// @param after newest visible commit at the response
   /// @param writes number of the transaction's own changes before this read
   record Read(
       KeyRange range,

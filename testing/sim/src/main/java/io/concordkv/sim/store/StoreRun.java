@@ -240,7 +240,7 @@ public final class StoreRun {
   }
 
   /// Closes the store, which makes all acknowledged commits durable. In every second life clients
-  /// still write, and all of them must get an answer. In the other lives all clients finish first.
+  /// still write, and all of them must get a response. In the other lives all clients finish first.
   private void close() {
     boolean meanwhile = lives % 2 == 0;
     tell(meanwhile ? "it is closed while clients write" : "it is closed");

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// any time.
 ///
 /// A client reads the accounts, and commits on the condition that they are unchanged. It sends a
-/// commit without an answer again, with the same idempotency key, to any node. Other transactions
+/// commit without a response again, with the same idempotency key, to any node. Other transactions
 /// only read, or write without a condition. Some also add to a tally, mostly with a bound that
 /// concurrent adds decide, and some to a counter that expires.
 ///
@@ -55,7 +55,7 @@ public final class BankClients {
   private static final int CLIENTS = 3;
   private static final String NOTE = "note";
 
-  /// The time after which a client gives up waiting for an answer.
+  /// The time after which a client gives up waiting for a response.
   private static final Duration PATIENCE = Duration.ofSeconds(4);
 
   private final Simulation simulation;
@@ -317,7 +317,7 @@ public final class BankClients {
         transaction.record(transients.promised(transaction.number, outcome), simulation.nanos()));
   }
 
-  /// A request that ends by its first answer, or after [#PATIENCE].
+  /// A request that ends by its first response, or after [#PATIENCE].
   private final class Answering<T> {
     private final Consumer<T> done;
     private final Consumer<@Nullable ErrorCode> failed;

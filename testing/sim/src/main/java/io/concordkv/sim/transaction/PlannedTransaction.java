@@ -46,7 +46,7 @@ final class PlannedTransaction {
   private final Bytes idempotencyKey;
   private final boolean validates;
 
-  /// The number of requests without a final answer.
+  /// The number of requests without a final response.
   private int sent;
 
   /// Null: a client without locks.
@@ -214,7 +214,7 @@ final class PlannedTransaction {
     return new CommitRequest.Part(keyspace, Principal.NOBODY, versions, compares, writes);
   }
 
-  /// @param answeredNanos [ObservedTransaction#NEVER] without an answer
+  /// @param answeredNanos [ObservedTransaction#NEVER] without a response
   ObservedTransaction record(Outcome outcome, long answeredNanos) {
     var seen = new TreeMap<ShardKey, Long>();
     if (outcome == Outcome.COMMITTED) {

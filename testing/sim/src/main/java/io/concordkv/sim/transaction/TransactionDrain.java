@@ -19,7 +19,7 @@ public final class TransactionDrain {
   /// Returns whether all transactions have ended.
   ///
   /// @param await runs the simulation until a condition holds, for at most a minute
-  /// @param open the number of intents, records and commits without an answer
+  /// @param open the number of intents, records and commits without a response
   public static boolean await(Predicate<BooleanSupplier> await, LongSupplier open) {
     long before = open.getAsLong();
     while (!await.test(() -> open.getAsLong() == 0)) {

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Sends all kinds of API requests, over keys of its own. It does not wait for answers; the model
+/// Sends all kinds of API requests, over keys of its own. It does not wait for responses; the model
 /// of the API checks them.
 final class ApiExplorer {
   /// Index of the first read-only request among the requests to choose from. There are `READS` of

@@ -9,7 +9,7 @@ import io.concordkv.testkit.SimEnv;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The reply to a call that its client may cancel before the answer.
+/// The reply to a call that its client may cancel before the response.
 final class EndedCall<T> implements Reply<T> {
   static final String ANSWERED = "I15 ended-call-is-answered";
 
@@ -61,7 +61,7 @@ final class EndedCall<T> implements Reply<T> {
     }
   }
 
-  /// As [#cancel()], for a write. The node must answer immediately and keep nothing of the call.
+  /// As [#cancel()], for a write. The node must respond immediately and keep nothing of the call.
   void cancelWrite() {
     cancel();
     if (env.alive()) {

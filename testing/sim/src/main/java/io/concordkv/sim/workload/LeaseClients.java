@@ -53,7 +53,7 @@ final class LeaseClients {
         : known.get(chance.nextInt(known.size()));
   }
 
-  /// Sends one lease request, and runs `done` if the node answers.
+  /// Sends one lease request, and runs `done` if the node responds.
   void act(SimNode member, Node node, SplittableRandom chance, Runnable done) {
     switch (known.isEmpty() ? 0 : chance.nextInt(12)) {
       case 0, 1, 2 -> grant(member, node, chance, done);

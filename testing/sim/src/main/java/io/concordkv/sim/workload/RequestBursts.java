@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Bursts of requests without a client that waits for answers. Writes quickly make the log of one
+/// Bursts of requests without a client that waits for responses. Writes quickly make the log of one
 /// leader long.
 final class RequestBursts {
   /// Client number of these calls in the history, above the numbers of all other clients.
@@ -48,7 +48,7 @@ final class RequestBursts {
     }
   }
 
-  /// Sends linearizable reads. They must not return older data than any earlier answer.
+  /// Sends linearizable reads. They must not return older data than any earlier response.
   void read(SimNode node, int count, SplittableRandom chance) {
     for (int i = 0; i < count; i++) {
       var up = node.up();
@@ -70,7 +70,7 @@ final class RequestBursts {
     }
   }
 
-  /// Records all open writes as unanswered, when no more answers can arrive.
+  /// Records all open writes as unanswered, when no more responses can arrive.
   void giveUp() {
     for (var write : open) {
       world.history().unanswered(CLIENT, write.key, write.action, write.invoked);

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// All requests of clients with their answers, ordered by one logical clock.
+/// All requests of clients with their responses, ordered by one logical clock.
 final class RequestHistory {
   private final List<RecordedCall> calls = new ArrayList<>();
   private long moment;

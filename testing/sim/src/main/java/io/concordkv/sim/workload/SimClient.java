@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// A client that sends a request, waits for the answer, pauses and repeats. It gives up a request
+/// A client that sends a request, waits for the response, pauses and repeats. It gives up a request
 /// after a random time.
 final class SimClient {
   private static final long MAX_THINK_NANOS = Duration.ofMillis(150).toNanos();
@@ -280,7 +280,7 @@ final class SimClient {
     return code == ErrorCode.TOO_MANY_REQUESTS || code == ErrorCode.NO_SPACE;
   }
 
-  /// Numbers the current call and limits its duration. `givenUp` records a call without an answer
+  /// Numbers the current call and limits its duration. `givenUp` records a call without a response
   /// in time.
   private long expectAnswer(Runnable givenUp) {
     long mine = ++call;

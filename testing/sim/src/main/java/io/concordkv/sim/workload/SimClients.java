@@ -38,7 +38,8 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// All clients and watchers of a run, with their shared knowledge. The checks receive all answers.
+/// All clients and watchers of a run, with their shared knowledge. The checks receive all
+/// responses.
 public final class SimClients {
   private static final int MAX_WANDERERS = 3;
 
@@ -115,7 +116,7 @@ public final class SimClients {
     return history.unknown();
   }
 
-  /// Checks the answers that clients received in the last event. Call it after the oracle has
+  /// Checks the responses that clients received in the last event. Call it after the oracle has
   /// processed the commits of that event.
   public void look() {
     writes.judge();
@@ -139,7 +140,7 @@ public final class SimClients {
     return watchers.stream().filter(watcher -> !watcher.knows(revision)).toList().toString();
   }
 
-  /// Reads all keys through `node`, linearizably. Runs `done` after a successful answer only.
+  /// Reads all keys through `node`, linearizably. Runs `done` after a successful response only.
   public void readEverything(SimNode node, Runnable done) {
     var up = node.up();
     if (up != null) {
@@ -158,7 +159,7 @@ public final class SimClients {
     }
   }
 
-  /// Passes the number of leased keys on `node` to `then`, after a successful answer only.
+  /// Passes the number of leased keys on `node` to `then`, after a successful response only.
   public void countLeasedKeys(SimNode node, LongConsumer then) {
     var up = node.up();
     if (up != null) {
@@ -248,7 +249,7 @@ public final class SimClients {
     later.add(judgement);
   }
 
-  /// Index of the last log entry that an answer to any client has reflected.
+  /// Index of the last log entry that a response to any client has reflected.
   long told() {
     long revision = Math.min(reads.acknowledged(), model().revision());
     long read = revision < 2 ? 0 : replay.stepOfRevision(revision).index();
@@ -317,7 +318,7 @@ public final class SimClients {
     simulation.note(likely(key));
   }
 
-  /// Sends a write. Only the checks use the answer.
+  /// Sends a write. Only the checks use the response.
   void write(SimNode member, Node node, Mutation mutation) {
     write(member, node, mutation, RequestSender.ROOT);
   }
@@ -328,7 +329,7 @@ public final class SimClients {
     node.defaultShard().write(mutation, users.change(by, mutation, answers(ask, _ -> {}, _ -> {})));
   }
 
-  /// Returns a reply that reports the answer to `ask` to the checks, then to `done` or `failed`.
+  /// Returns a reply that reports the response to `ask` to the checks, then to `done` or `failed`.
   Reply<Answer<Result>> answers(
       WriteCheck.Ask ask, Consumer<Answer<Result>> done, Consumer<ErrorCode> failed) {
     var before = reads.linearizable("", ask.member());
@@ -367,7 +368,7 @@ public final class SimClients {
     }
   }
 
-  /// Returns a task that runs `done` once, after 3 s at the latest. A dead node does not answer.
+  /// Returns a task that runs `done` once, after 3 s at the latest. A dead node does not respond.
   private Runnable once(Runnable done) {
     var ran = new boolean[1];
     Runnable run =

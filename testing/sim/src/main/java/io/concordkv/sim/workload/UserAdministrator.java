@@ -101,7 +101,7 @@ final class UserAdministrator {
   }
 
   /// Returns a reply for a request of `by`, which checks the permissions before it passes on the
-  /// answer.
+  /// response.
   ///
   /// @param from index of the oldest entry whose permissions may decide
   <T> Reply<T> reply(RequestSender by, long from, Need need, Reply<T> reply) {

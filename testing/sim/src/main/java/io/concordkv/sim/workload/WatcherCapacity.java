@@ -3,14 +3,14 @@ package io.concordkv.sim.workload;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.sim.violation.Violation;
 
-/// Number of further answers that a watcher accepts before it pauses. Invariant I18: events wait in
-/// the history and nowhere else. So a watcher without room receives no events, except the rest of a
-/// fragmented answer.
+/// Number of further responses that a watcher accepts before it pauses. Invariant I18: events wait
+/// in the history and nowhere else. So a watcher without room receives no events, except the rest
+/// of a fragmented response.
 final class WatcherCapacity {
   private final String name;
   private long left;
 
-  /// Id of the watch with an incomplete fragmented answer; 0 for none.
+  /// Id of the watch with an incomplete fragmented response; 0 for none.
   private long unfinished;
 
   WatcherCapacity(String name, long left) {

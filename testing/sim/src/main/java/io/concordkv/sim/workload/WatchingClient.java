@@ -247,12 +247,12 @@ final class WatchingClient {
       }
     }
 
-    /// Number of answers to accept before the next pause.
+    /// Number of responses to accept before the next pause.
     private long answers() {
       return slow && !world.stopped() ? chance.nextInt(1, MAX_ROOM) : Long.MAX_VALUE;
     }
 
-    /// Accepts no answers for a while, then a limited number.
+    /// Accepts no responses for a while, then a limited number.
     private void rest() {
       room.set(0);
       world.after(
@@ -286,14 +286,14 @@ final class WatchingClient {
       if (watch.ended()) {
         watches.remove(answer.watchId());
         if (answer.compactRevision() > 0 && !answer.created()) {
-          // The old id stays in use until the answer to this cancellation.
+          // The old id stays in use until the response to this cancellation.
           handle.cancel(answer.watchId());
           create(from(watch.request(), watch.next(), ++lastId));
         }
       }
     }
 
-    /// Handles a refused creation. Creations are answered in order, and only those with an empty
+    /// Handles a refused creation. Creations get a response in order, and only those with an empty
     /// range are refused.
     private void refused(WatchAnswer answer) {
       for (var watch : watches.values()) {

@@ -1,4 +1,4 @@
-/// Clients of a simulated cluster: their requests, the answers, and the checks of both.
+/// Clients of a simulated cluster: their requests, the responses, and the checks of both.
 @NullMarked
 package io.concordkv.sim.workload;
 

@@ -54,7 +54,7 @@ class LinearizabilityCheckProperty {
     return false;
   }
 
-  /// Random calls with random answers: mostly wrong, often for more than one reason.
+  /// Random calls with random responses: mostly wrong, often for more than one reason.
   private static List<RecordedCall> noise(SplittableRandom random) {
     var calls = new ArrayList<RecordedCall>();
     int count = random.nextInt(1, 7);
@@ -70,7 +70,7 @@ class LinearizabilityCheckProperty {
   }
 
   /// Calls that were really done one after the other, each somewhere in its span; now and then one
-  /// answer is changed.
+  /// response is changed.
   private static List<RecordedCall> nearlyRight(SplittableRandom random) {
     var calls = new ArrayList<RecordedCall>();
     int count = random.nextInt(2, 8);

@@ -163,7 +163,7 @@ class WriteCheckTest {
     return log.commit(mutation);
   }
 
-  /// The answer to something asked for before anything was committed.
+  /// The response to something asked for before anything was committed.
   private void done(Mutation mutation, Answer<? extends Result> answer) {
     writes.done(new WriteCheck.Ask(mutation, MEMBER, 0), answer);
   }

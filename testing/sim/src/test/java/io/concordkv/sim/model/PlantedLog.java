@@ -81,7 +81,7 @@ public final class PlantedLog {
     replay.add(new Entry(replay.size() + 1, 1, kind, payload));
   }
 
-  /// As a member answers.
+  /// As a member responds.
   public static Answer<Result> answer(Outcome outcome) {
     return answer(((Outcome.Done) outcome).result());
   }

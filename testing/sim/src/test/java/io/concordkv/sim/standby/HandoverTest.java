@@ -35,7 +35,7 @@ class HandoverTest {
   private final SimSite east = sites.east;
   private final SimSite west = sites.west;
 
-  /// Delays the answers that a site gets.
+  /// Delays the responses that a site gets.
   private void delay(SimSite site, int millis) {
     site.tamper =
         link ->

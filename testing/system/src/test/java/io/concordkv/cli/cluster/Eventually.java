@@ -30,7 +30,7 @@ public final class Eventually {
     return Duration.ofNanos(System.nanoTime() - begun);
   }
 
-  /// Repeats a call until its answer matches. A failure shows the last answer.
+  /// Repeats a call until its response matches. A failure shows the last response.
   public static <A> A until(Supplier<A> call, Predicate<A> matches) {
     var last = new AtomicReference<A>();
     try {

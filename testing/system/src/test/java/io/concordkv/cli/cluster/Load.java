@@ -20,8 +20,8 @@ public final class Load implements AutoCloseable {
   private static final int WRITERS = 8;
   private static final String PREFIX = "load/";
 
-  /// Request timeout. Nothing answers a request that a follower forwarded to a dead leader, and a
-  /// long timeout would hide that a new leader already serves.
+  /// Request timeout. Nothing responds to a request that a follower forwarded to a dead leader, and
+  /// a long timeout would hide that a new leader already serves.
   private static final Duration PATIENCE = Duration.ofMillis(300);
 
   private final TestCluster cluster;

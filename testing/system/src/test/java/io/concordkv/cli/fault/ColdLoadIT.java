@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The first requests of a new cluster arrive faster than its nodes, whose code is not compiled
-/// yet, can answer them. The members must still hear each other in time.
+/// yet, can respond to them. The members must still hear each other in time.
 final class ColdLoadIT {
   private static final int REQUESTS = 20_000;
   private static final int CONCURRENT = 1000;

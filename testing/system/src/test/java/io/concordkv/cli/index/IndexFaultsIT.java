@@ -52,7 +52,7 @@ final class IndexFaultsIT {
     cluster.server(member).awaitReady(PATIENCE);
   }
 
-  /// A query may fail during a fault, but its answer is never wrong.
+  /// A query may fail during a fault, but its response is never wrong.
   private static void check(ModelledItems items, ConcordClient client, int round) {
     Eventually.holds(
         "the index answers",

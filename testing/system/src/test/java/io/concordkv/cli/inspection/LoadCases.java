@@ -49,7 +49,7 @@ interface LoadCases extends InspectedCluster {
                   && !put.getMemberName().isEmpty());
       assertThat(client().inspection().slowRequests(slow).toString()).doesNotContain("/hot/");
 
-      // The report has only recent calls, and only those of members that answer in time.
+      // The report has only recent calls, and only those of members that respond in time.
       var report =
           until(
               () -> {

@@ -19,7 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The answers of etcd around the end of a lease. A real server gives each only for a moment.
+/// The responses of etcd around the end of a lease. A real server gives each only for a moment.
 final class LeaseTransferIT {
   private static final long LEASE = 7;
 

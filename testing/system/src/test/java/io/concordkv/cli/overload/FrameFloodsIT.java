@@ -157,7 +157,7 @@ final class FrameFloodsIT {
     }
   }
 
-  /// Returns a client whose socket takes no more answers.
+  /// Returns a client whose socket takes no more responses.
   private static RawFrames congested() throws IOException {
     var client = connect(WIDE_WINDOW);
     for (int i = 0; i < 6; i++) {

@@ -19,11 +19,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/// Sends encoded requests to one member over one connection, and counts the answers.
+/// Sends encoded requests to one member over one connection, and counts the responses.
 final class RawCalls implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /// Small, so that the member keeps the answers that this client does not read.
+  /// Small, so that the member keeps the responses that this client does not read.
   private static final int WINDOW_BYTES = 64 << 10;
 
   private static final Metadata.Key<String> KEYSPACE = header("concord-keyspace");
@@ -54,7 +54,7 @@ final class RawCalls implements AutoCloseable {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
-  /// Of a large answer, only the size is kept.
+  /// Of a large response, only the size is kept.
   private static final class Sizes implements MethodDescriptor.Marshaller<Long> {
     @Override
     public InputStream stream(Long size) {
@@ -90,9 +90,9 @@ final class RawCalls implements AutoCloseable {
   }
 
   /// Starts a call. The result is complete at its end. A stream without an end counts as complete
-  /// when it has an answer for each request.
+  /// when it has a response for each request.
   ///
-  /// @param reads whether the client reads the answers
+  /// @param reads whether the client reads the responses
   CompletableFuture<Outcome> start(
       String keyspace,
       MethodDescriptor<?, ?> method,

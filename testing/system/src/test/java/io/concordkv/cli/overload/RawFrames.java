@@ -53,7 +53,7 @@ final class RawFrames implements AutoCloseable {
   private long answerBytes;
   private boolean connected = true;
 
-  /// @param windowBytes the bytes of answers that the member may send on each stream
+  /// @param windowBytes the bytes of responses that the member may send on each stream
   RawFrames(int port, int windowBytes) throws IOException {
     socket.setReceiveBufferSize(64 << 10);
     socket.setSoTimeout(PATIENCE_MILLIS);
@@ -218,7 +218,7 @@ final class RawFrames implements AutoCloseable {
     }
   }
 
-  /// The bytes of the answers that [#outcome] has read.
+  /// The bytes of the responses that [#outcome] has read.
   long answerBytes() {
     return answerBytes;
   }

@@ -27,7 +27,7 @@ final class SmallMembers implements AutoCloseable {
   /// A key with a value of the largest size. It is also the leader of the election `large`.
   static final ByteString LARGE_KEY = WorstCalls.text("large/1");
 
-  /// A range of 12 MB. All keys together exceed the limit for answers.
+  /// A range of 12 MB. All keys together exceed the limit for responses.
   static final RangeRequest FITTING =
       RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(24)).build();
 
@@ -106,7 +106,7 @@ final class SmallMembers implements AutoCloseable {
         .collect(Collectors.joining("\n\n"));
   }
 
-  /// The default keyspace writes, reads more than a small answer, and begins a watch.
+  /// The default keyspace writes, reads more than a small response, and begins a watch.
   void stillServes() {
     var key = WorstCalls.text("probe");
     put("default", PutRequest.newBuilder().setKey(key).setValue(VALUE.substring(0, 20_000)));

@@ -52,7 +52,7 @@ import java.util.stream.LongStream;
 /// The most expensive calls of each method, for a keyspace with the data of [SmallMembers].
 ///
 /// Each method gets requests that fill its fields up to the size limit ([#shapes]). The table adds
-/// the valid requests with the largest answers or effects.
+/// the valid requests with the largest responses or effects.
 final class WorstCalls {
   /// Just below the limit of a request.
   static final int LARGE_BYTES = 1_200_000;
@@ -142,7 +142,7 @@ final class WorstCalls {
     return stored ? LARGE.substring(0, STORED_KEY_BYTES) : LARGE;
   }
 
-  /// The valid calls of a method. A method with small answers needs none.
+  /// The valid calls of a method. A method with small responses needs none.
   static List<Call> of(String method) {
     return switch (method) {
       case "KV/RangeStream" ->

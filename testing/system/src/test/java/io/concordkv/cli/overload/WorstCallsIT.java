@@ -132,7 +132,7 @@ final class WorstCallsIT {
       for (int i = 0; i < call.unread(); i++) {
         var _ = calls.start(keyspace, method, call.requests(), false);
       }
-      // Its answer comes when the member has seen the earlier calls of the connection.
+      // Its response comes when the member has seen the earlier calls of the connection.
       var _ =
           calls.run(
               "default", HealthGrpc.getCheckMethod(), HealthCheckRequest.getDefaultInstance());

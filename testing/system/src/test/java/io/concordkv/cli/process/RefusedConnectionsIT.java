@@ -127,7 +127,7 @@ final class RefusedConnectionsIT {
     cluster.close();
   }
 
-  /// Sends a request and returns the first bytes of the answer.
+  /// Sends a request and returns the first bytes of the response.
   private static byte[] ask(Socket socket, byte[] request) {
     try (socket) {
       socket.setSoTimeout(PATIENCE_MILLIS);

@@ -31,7 +31,7 @@ final class ConformanceIT {
   /// The cases of h2spec that may fail.
   private static final Set<String> DEVIATIONS =
       Set.of(
-          // The port also serves HTTP/1.1, so it answers with the status 400 before it closes.
+          // The port also serves HTTP/1.1, so it responds with the status 400 before it closes.
           "http2/3.5 Sends invalid connection preface",
           // The C core of gRPC sends such frames, so they are ignored, as in etcd.
           "http2/5.1 idle: Sends a RST_STREAM frame",

@@ -131,7 +131,7 @@ final class Trial implements AutoCloseable {
     }
   }
 
-  /// Whether a call has an answer.
+  /// Whether a call has a response.
   static boolean succeeds(Runnable call) {
     try {
       call.run();

@@ -33,7 +33,7 @@ public final class CallTrace extends ClientStreamTracer {
     return answered;
   }
 
-  /// Whether the remote end has completed the call. A connection can also fail within an answer.
+  /// Whether the remote end has completed the call. A connection can also fail within a response.
   public boolean ended() {
     return ended;
   }

@@ -26,7 +26,7 @@ public record CallFailure(Status.Code code, String name, boolean named) {
     return name.equals("NO_LEADER");
   }
 
-  /// The answer of a standby cluster, and of both clusters while they exchange their roles.
+  /// The response of a standby cluster, and of both clusters while they exchange their roles.
   public boolean notPrimary() {
     return name.equals("NOT_PRIMARY");
   }

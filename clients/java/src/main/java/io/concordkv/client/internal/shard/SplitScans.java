@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /// Lets a scan of a sharded keyspace continue while its shards are split.
 ///
 /// @param latest reads the shards of the range from the cluster
-/// @param await waits for an answer
+/// @param await waits for a response
 /// @param refused whether a shard has refused a read because it no longer has the keys
 /// @param patience the longest wait for the end of a split
 public record SplitScans(

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Keeps the calls of a client in its datacenter. Any thread may call it.
 ///
-/// Members name their datacenter in the answer to a health check. From the first such answer on, a
-/// client that makes calls checks all its members every 10 seconds. So it returns after a failure.
+/// Members name their datacenter in the response to a health check. From the first such response
+/// on, a client that makes calls checks all its members every 10 seconds. So it returns after a
+/// failure.
 public final class NearestSite<M> {
   /// The header of a health check with the name of the datacenter.
   public static final Metadata.Key<byte[]> HEADER =

@@ -13,12 +13,12 @@ public final class PrimaryGenerations {
 
   private final AtomicLong newest = new AtomicLong();
 
-  /// Whether the answer to a health check comes from a cluster that knows it is not the primary.
+  /// Whether the response to a health check comes from a cluster that knows it is not the primary.
   public static boolean isPassive(@Nullable Metadata headers) {
     return of(headers) == 0;
   }
 
-  /// Notes the answer to a health check, and returns whether it comes from an outdated primary.
+  /// Notes the response to a health check, and returns whether it comes from an outdated primary.
   public boolean isOutdated(@Nullable Metadata headers) {
     long generation = of(headers);
     long seen = newest.accumulateAndGet(generation, Math::max);

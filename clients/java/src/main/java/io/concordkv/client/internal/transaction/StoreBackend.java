@@ -237,7 +237,7 @@ final class StoreBackend implements TransactionBackend.Spanning {
       throw abandon();
     }
     boolean first = versions.isEmpty();
-    // A known keyspace often answers with a pair that needs no check.
+    // A known keyspace often responds with a pair that needs no check.
     boolean known = ranges.stream().allMatch(each -> revisions.containsKey(each.getKeyspace()));
     var answer = read(ranges, !first && !known);
     boolean moved = !known || !isKnown(ranges, answer);

@@ -21,7 +21,7 @@ public interface StoreCalls {
     throw new UnsupportedOperationException("locks are not supported");
   }
 
-  /// Ends the locks of a transaction, without waiting for the answer.
+  /// Ends the locks of a transaction, without waiting for the response.
   default void release(TransactionRank rank) {}
 
   /// Whether `failure` of [#lock] only means that the keys are not locked.

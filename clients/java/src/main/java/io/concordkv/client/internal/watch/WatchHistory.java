@@ -21,7 +21,7 @@ public final class WatchHistory {
   /// Empty until a member names it. Etcd never does.
   private volatile String id = "";
 
-  /// 0 before the first answer, and for a watch over shards.
+  /// 0 before the first response, and for a watch over shards.
   private long cluster;
 
   /// The highest revision that a member has reported.
@@ -66,7 +66,7 @@ public final class WatchHistory {
     return latest;
   }
 
-  /// The id of the history in the headers of an answer; empty: none.
+  /// The id of the history in the headers of a response; empty: none.
   public static String named(Metadata headers) {
     return Objects.requireNonNullElse(headers.get(HEADER), "");
   }
@@ -90,15 +90,15 @@ public final class WatchHistory {
     return fits;
   }
 
-  /// Whether an answer belongs to this history, and is no older than the earlier ones. The answer
-  /// of a member that lags may fail this check.
+  /// Whether a response belongs to this history, and is no older than the earlier ones. The
+  /// response of a member that lags may fail this check.
   public boolean fits(String named, ResponseHeader header) {
     boolean same =
         id.isEmpty() ? cluster == 0 || cluster == header.getClusterId() : id.equals(named);
     return same && header.getRevision() >= Math.max(revision, expected);
   }
 
-  /// Takes note of an answer on a connection that fits.
+  /// Takes note of a response on a connection that fits.
   public void note(String named, WatchResponse answer) {
     id = named;
     expected = 0;

@@ -277,7 +277,7 @@ final class BPlusTreeDamageTest {
     return outcome(150);
   }
 
-  /// Reads everything. Returns the error message, or null if all answers were exact.
+  /// Reads everything. Returns the error message, or null if all responses were exact.
   private @Nullable String outcome(long mark) {
     try {
       var engine = open();
