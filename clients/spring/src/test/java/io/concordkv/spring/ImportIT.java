@@ -14,6 +14,7 @@ import io.concordkv.junit.ConcordTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -146,6 +147,12 @@ class ImportIT {
       client.kv().put(folder + "db-prod.yaml", "db: prod");
       assertThatThrownBy(() -> resolved(options, "", "spring.config.import=concord:" + folder))
           .hasMessageContainingAll(folder + "db-prod.yaml", relative, "for one profile");
+    }
+    for (var alone : List.of("db-prod.yaml", "bootstrap-eu.yaml", "application-eu.YAML")) {
+      var folder = "shop" + folders++ + "/";
+      client.kv().put(folder + alone, "db: prod");
+      assertThatThrownBy(() -> resolved(options, "", "spring.config.import=concord:" + folder))
+          .hasMessageContainingAll(folder + alone, "for one profile");
     }
   }
 

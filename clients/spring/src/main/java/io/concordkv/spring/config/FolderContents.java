@@ -16,6 +16,12 @@ import org.springframework.util.StringUtils;
 final class FolderContents {
   private static final Pattern DOCUMENT = Pattern.compile("(?is).*\\.(ya?ml|properties)");
 
+  /// A document of Spring Boot or Spring Cloud with any suffix, or another one with a usual
+  /// profile.
+  private static final Pattern OF_USUAL_PROFILE =
+      Pattern.compile(
+          "(?is)((application|bootstrap)-.+|.+-(prod(uction)?|live|stag(e|ing)|dev(elopment)?|test|qa|uat|local))\\.\\w+");
+
   private final BootFileRules rules;
   private final String folder;
   private final Map<String, ByteString> values;
@@ -62,15 +68,15 @@ final class FolderContents {
     for (var name : others) {
       int hyphen = name.lastIndexOf('-');
       var relative = hyphen < 0 ? null : relativeOf(name, hyphen);
-      if (relative != null) {
+      if (relative != null || OF_USUAL_PROFILE.matcher(name).matches()) {
         throw new IllegalStateException(
-            ("the key %s%s may be meant for one profile, because %s exists. If so, import"
+            ("the key %s%s may be meant for one profile, because %s. If so, import"
                     + " concord:%1$s%s.%s instead of the folder, or set spring.config.name."
                     + " Otherwise rename the key, or import it by its name")
                 .formatted(
                     folder,
                     name,
-                    folder + relative,
+                    relative == null ? "its name ends like one" : folder + relative + " exists",
                     name.substring(0, hyphen),
                     StringUtils.getFilenameExtension(name)));
       }
