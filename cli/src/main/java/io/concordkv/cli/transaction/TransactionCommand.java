@@ -43,7 +43,7 @@ public final class TransactionCommand {
       int silent = 0;
       for (var member : members) {
         try {
-          found.addAll(store.transactions(member));
+          found.addAll(store.transactions(member.text()));
         } catch (ClientException.Rejected refused) {
           // Learners and witnesses lead no shard.
           if (!refused.isFailedPrecondition()) {

@@ -241,9 +241,10 @@ final class StoreClient implements RawStoreCalls {
   }
 
   @Override
-  public List<OpenTransaction> transactions(Endpoint endpoint) {
+  public List<OpenTransaction> transactions(String endpoint) {
     var request = ListTransactionsRequest.getDefaultInstance();
-    return CallRouter.await(calls.readAt(endpoint, StoreGrpc.getListTransactionsMethod(), request))
+    return CallRouter.await(
+            calls.readAt(Endpoint.parse(endpoint), StoreGrpc.getListTransactionsMethod(), request))
         .getTransactionsList();
   }
 }

@@ -166,7 +166,9 @@ public final class UnsafeRecovery {
           unusable.add(shard);
         }
       }
-      actions.values().forEach(Supplier::get);
+      for (var action : actions.values()) {
+        var _ = action.get();
+      }
       var shards = List.copyOf(actions.keySet());
       Done done;
       if (forceDefault != null) {

@@ -1,6 +1,5 @@
 package io.concordkv.client.internal;
 
-import io.concordkv.client.Endpoint;
 import io.concordkv.client.internal.transaction.StoreCalls;
 import io.concordkv.proto.v1.OpenTransaction;
 import java.util.List;
@@ -14,6 +13,6 @@ public interface RawStoreCalls extends StoreCalls {
   /// @throws IllegalArgumentException unless the key has 1 to 255 bytes in UTF-8
   RawStoreCalls withIdempotencyKey(String key);
 
-  /// Lists the transactions that hold locks in the shards that one member leads.
-  List<OpenTransaction> transactions(Endpoint endpoint);
+  /// Lists the transactions that hold locks in the shards that the member at `endpoint` leads.
+  List<OpenTransaction> transactions(String endpoint);
 }
