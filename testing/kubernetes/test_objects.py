@@ -6,9 +6,8 @@ import json
 
 import pytest
 
-from charts import CHART, parent_chart
+from charts import CHART
 from release import NAME, Release
-from standin.api import CORE
 from standin.support import WORK, run, until
 
 GRANTS = [{"access": "read", "prefix": "/"}]

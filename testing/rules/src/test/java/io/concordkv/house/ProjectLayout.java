@@ -292,11 +292,12 @@ record ProjectLayout(String root) {
   /// client and the plugins.
   static String rootPackage(Path folder) {
     var name = folder.getFileName().toString();
-    return switch (folder.getParent().getFileName() + "/" + name) {
+    var group = folder.getName(folder.getNameCount() - 2).toString();
+    return switch (group + "/" + name) {
       case "clients/java" -> "client";
       case "plugins/api" -> "plugin";
       case "plugins/json-schema" -> "plugins.schema";
-      default -> folder.getParent().endsWith("plugins") ? "plugins." + name : name;
+      default -> group.equals("plugins") ? "plugins." + name : name;
     };
   }
 

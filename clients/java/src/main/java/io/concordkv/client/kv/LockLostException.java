@@ -1,6 +1,6 @@
 package io.concordkv.client.kv;
 
-/// A lock or a leadership is lost. A transaction whose [guard][Transaction#guard] throws it has
+/// A lock or a leadership is lost. If the `guard` of a transaction throws it, the transaction has
 /// written nothing. If `close` throws it, another client may have held the lock meanwhile.
 public final class LockLostException extends IllegalStateException {
   /// Internal: reports the loss at the release.

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.client.internal.text.Utf8Text;
 import io.concordkv.client.kv.AddOptions;
 import io.concordkv.client.kv.Guarded;
+import io.concordkv.client.kv.LockLostException;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.mvccpb.KeyValue;
 import java.time.Duration;

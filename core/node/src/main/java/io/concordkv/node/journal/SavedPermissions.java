@@ -13,12 +13,7 @@ import java.util.TreeMap;
 
 /// Finds the permissions in sharded keyspaces, from the saved items of `default`.
 public final class SavedPermissions {
-  private final String keyspace;
   private final TreeMap<String, AuthRole> roles = new TreeMap<>();
-
-  public SavedPermissions() {
-    keyspace = AuthRole.OWN_KEYSPACE;
-  }
 
   /// Takes the next item. Fails with a [io.concordkv.base.CorruptionError] if it is malformed.
   public void add(JournalItem item) {

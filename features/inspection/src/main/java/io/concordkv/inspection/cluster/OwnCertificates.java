@@ -2,7 +2,6 @@ package io.concordkv.inspection.cluster;
 
 import io.concordkv.edge.secure.MemberTls;
 import io.concordkv.edge.secure.MemberTls.NamedFiles;
-import io.concordkv.edge.wire.SettingValue;
 import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.MemberReport;
 import io.concordkv.tls.TlsContext;
@@ -22,19 +21,10 @@ public final class OwnCertificates {
 
   private final List<NamedFiles> files = new ArrayList<>();
   private final MemberTls member;
-  private final @Nullable TlsContext clients;
-  private final List<SettingValue> settings;
   private volatile Optional<String> latestRejection = Optional.empty();
 
   /// @param clients the context of the ports for clients; null: they have no TLS
   public OwnCertificates(@Nullable TlsContext clients, MemberTls member) {
-    this(clients, member, List.of());
-  }
-
-  private OwnCertificates(
-      @Nullable TlsContext clients, MemberTls member, List<SettingValue> settings) {
-    this.clients = clients;
-    this.settings = settings;
     this.member = member;
     if (clients != null) {
       files.add(new NamedFiles("cert-file", "trusted-ca-file", clients));

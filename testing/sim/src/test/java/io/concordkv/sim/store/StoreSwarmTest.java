@@ -96,7 +96,7 @@ class StoreSwarmTest implements SwarmContract {
     var report = StoreRun.tell(3, "lsm", lines::add);
 
     assertThat(report.violation()).isNull();
-    assertThat(lines.getFirst()).contains("engine=lsm");
+    assertThat(lines.getFirst()).contains("Options[lsm,");
     assertThat(lines).anyMatch(line -> line.contains("opened at"));
   }
 }
