@@ -77,6 +77,8 @@ final class ErrorDetailsIT {
     var keyspaces = KeyspacesGrpc.newBlockingStub(channel);
     var _ =
         keyspaces.create(CreateKeyspaceRequest.newBuilder().setName("wide").setShards(2).build());
+    var _ =
+        keyspaces.create(CreateKeyspaceRequest.newBuilder().setName("other").setShards(2).build());
     var _ = keyspaces.create(CreateKeyspaceRequest.newBuilder().setName("tenant").build());
     for (var name : List.of("tenant", "default")) {
       var users = AuthGrpc.newBlockingStub(in(name));
@@ -214,8 +216,13 @@ final class ErrorDetailsIT {
     }
   }
 
+  @Test
+  void a_denial_names_a_sharded_keyspace_in_which_the_user_has_no_permission() {
+    lacks("a permission for any key", "other", () -> commit(ann("other"), put("w", 0)));
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"default", "wide", "tenant"})
+  @ValueSource(strings = {"default", "wide", "tenant", "other"})
   void a_method_of_etcd_keeps_its_text(String keyspace) {
     var kv = KVGrpc.newBlockingStub(ann(keyspace));
     assertThat(failure("PERMISSION_DENIED", () -> kv.put(put("r", 0).getPut())))

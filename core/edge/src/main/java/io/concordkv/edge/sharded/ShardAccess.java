@@ -1,5 +1,6 @@
 package io.concordkv.edge.sharded;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.edge.auth.CallPermission;
 import io.concordkv.edge.call.ClusterAuthentication;
@@ -14,12 +15,15 @@ import io.concordkv.edge.spec.MethodTrait;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Caller;
+import io.concordkv.node.api.ForwardingReply;
+import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.KeyedKVGrpc;
 import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.grpc.Attributes;
@@ -116,6 +120,34 @@ public final class ShardAccess {
     };
   }
 
+  /// Clients of etcd compare the exact text of an error, and `KeyedKV` stands in for etcd's writes.
+  private static boolean hasOwnErrors(MethodSpec<?, ?> spec) {
+    var service = String.valueOf(spec.method().getServiceName());
+    return service.startsWith("concordkv.") && !service.equals(KeyedKVGrpc.SERVICE_NAME);
+  }
+
+  /// Names the user and the keyspace if the user has no permission there.
+  private record NamedDenial(Reply<?> request, String keyspace, boolean writes)
+      implements ForwardingReply<Void> {
+    @Override
+    public void done(Void nothing) {}
+
+    @Override
+    public void failed(ConcordException error) {
+      var code = error.code();
+      if (code != ErrorCode.PERMISSION_DENIED) {
+        request.failed(error);
+        return;
+      }
+      var user = caller().principal().name();
+      request.failed(
+          new ConcordException(
+              code,
+              "%s: user %s lacks %s permission for any key in keyspace %s"
+                  .formatted(code.message(), user, writes ? "write" : "a", keyspace)));
+    }
+  }
+
   private final class Admission implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -139,7 +171,13 @@ public final class ShardAccess {
               && !spec.equals(EtcdMethods.OBSERVE);
       return permissions
           .guardWith(
-              (reply, start) -> users.requirePermissionIn(keyspace, writes, reply, start), handler)
+              (reply, start) ->
+                  users.requirePermissionIn(
+                      keyspace,
+                      writes,
+                      hasOwnErrors(spec) ? new NamedDenial(reply, keyspace, writes) : reply,
+                      start),
+              handler)
           .startCall(call, headers);
     }
 
