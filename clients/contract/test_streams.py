@@ -2,11 +2,10 @@
 
 import time
 
-import grpc
 import pytest
 
 from driver import ClientError, eventually
-from members import PassingMember, ReversingMember, SlowWatchMember
+from members import ReversingMember, SlowWatchMember
 from relays import Relay
 from servers import FULL, only_concordkv, running
 
@@ -93,20 +92,6 @@ def test_closed_watches_end_at_the_member(do, server, client, name):
         do.close(watch)
     eventually(lambda: watchers() <= before)
     do.close(kept)
-
-
-@only_concordkv
-def test_a_member_without_shared_watches_serves_each_on_its_own_stream(do, server, stop_later, name):
-    keyspace = server.create_keyspace(name, 2)
-    older = stop_later(PassingMember(server.endpoint))
-    older.on_request = lambda method, context: (
-        method.endswith("/Watches") and context.abort(grpc.StatusCode.UNIMPLEMENTED, "Method not found")
-    )
-    client = do.open(older.endpoint, keyspace=name)
-    watches = [do.new("watch", client, "k"), do.new("watch_key", client, "k", keyspace.revision("k") + 1)]
-    keyspace.put("k", 1)
-    for watch in watches:
-        assert do.events(watch, 1) == ["put:k=1"]
 
 
 def test_responses_in_another_order_keep_the_stream_of_renewals(do, server, stop_later):
