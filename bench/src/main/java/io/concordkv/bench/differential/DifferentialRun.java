@@ -53,6 +53,9 @@ public final class DifferentialRun {
   private static final Pattern LOWERED =
       Pattern.compile("[vV]ersion: \"3\\.6|downgrade job in progress");
 
+  /// The patch number of the version that a server reports.
+  private static final Pattern PATCH = Pattern.compile("(?<= version: \"3\\.7)\\.\\d+");
+
   /// Whether to print all requests with the responses of etcd.
   private static final boolean TRACE = System.getenv("TRACE") != null;
 
@@ -118,6 +121,7 @@ public final class DifferentialRun {
 
   /// Differences with a reason:
   /// - etcd keeps the checksums of the last ten compactions, this build that of the last one.
+  /// - This build reports a constant API level, whatever patch release of etcd it runs beside.
   /// - In etcd, a user who was added with an empty password can log in with it.
   /// - A range whose end is not above its key has no keys. Whether etcd permits it depends on the
   ///   order in which permissions were granted.
@@ -133,6 +137,7 @@ public final class DifferentialRun {
     return switch (request.method().name()) {
       case "Downgrade", "Status" ->
           LOWERED.matcher(etcd.text()).find()
+              || (etcd.kind().equals(ours.kind()) && withoutPatch(etcd).equals(withoutPatch(ours)))
               || (request.toString().contains("version: \"3.6")
                   && etcd.text().contains("invalid downgrade target version"));
       case "Authenticate" ->
@@ -140,6 +145,10 @@ public final class DifferentialRun {
               && !request.toString().contains("password: \"secret\"");
       default -> false;
     };
+  }
+
+  private static String withoutPatch(ComparedAnswer answer) {
+    return PATCH.matcher(answer.text()).replaceFirst("");
   }
 
   private static boolean hasEmptyRange(Message message) {
