@@ -50,10 +50,12 @@ final class MemberConnection {
   private static final Status NO_LEADER =
       Status.UNAVAILABLE.withDescription("etcdserver: no leader");
 
+  /// The reason of a failed check at a server that would ignore the keyspace of a call.
+  static final String NO_KEYSPACES =
+      "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)";
+
   private static final Health WITHOUT_KEYSPACES =
-      new Health.Unreachable(
-          Status.UNAVAILABLE.withDescription(
-              "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"));
+      new Health.Unreachable(Status.UNAVAILABLE.withDescription(NO_KEYSPACES));
 
   private static final Metadata NEEDS_LEADER = new Metadata();
 

@@ -49,6 +49,9 @@ final class WatchSession {
   /// Whether the first response of the stream has arrived.
   private boolean greeted;
 
+  /// Whether any member has responded to this watch.
+  private boolean served;
+
   private boolean closed;
   private volatile boolean paused;
   volatile @Nullable ClientException interruption;
@@ -180,6 +183,7 @@ final class WatchSession {
       withoutLeader = null;
     }
     greeted = true;
+    served = true;
     fruitless = 0;
     interruption = null;
     if (!message.getCanceled()) {
@@ -316,7 +320,15 @@ final class WatchSession {
         return;
       }
     }
-    interrupt(ClientException.Unreachable.of(failures));
+    var unreachable = ClientException.Unreachable.of(failures);
+    // Waiting does not help a new watch whose endpoints are all wrong.
+    if (!served
+        && !failures.isEmpty()
+        && failures.values().stream()
+            .allMatch(each -> MemberConnection.NO_KEYSPACES.equals(each.getDescription()))) {
+      throw unreachable;
+    }
+    interrupt(unreachable);
   }
 
   private void connect(MemberConnection member, boolean leaderKnown) {
