@@ -60,7 +60,7 @@ export function describeError(cause: unknown): string {
     .replace(/\.?$/, ".");
   if (error.needsLogin) return `This needs a user of the keyspace ${escapeText(error.keyspace)}.`;
   if (/^(no leader|request timed out)/.test(error.message)) return `${text} The cluster may have lost its quorum.`;
-  if (error.message === "permission denied")
+  if (/^permission denied(: user .* lacks the role root)?$/s.test(error.message))
     return `${text} Your user lacks the role for this in the keyspace ${escapeText(error.keyspace)}.`;
   return text;
 }

@@ -28,10 +28,13 @@ import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.KeyspacesGrpc;
+import io.concordkv.proto.v1.ListKeyspacesRequest;
+import io.concordkv.proto.v1.ListValidatorsRequest;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.SnapshotReadRequest;
 import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v1.ValidatorsGrpc;
 import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.WatchesRequest;
@@ -219,6 +222,32 @@ final class ErrorDetailsIT {
   @Test
   void a_denial_names_a_sharded_keyspace_in_which_the_user_has_no_permission() {
     lacks("a permission for any key", "other", () -> commit(ann("other"), put("w", 0)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"default", "wide", "tenant"})
+  void a_call_for_root_names_the_user_and_the_role(String keyspace) {
+    var validators = ValidatorsGrpc.newBlockingStub(ann(keyspace));
+    var request = ListValidatorsRequest.getDefaultInstance();
+    assertThat(failure("PERMISSION_DENIED", () -> validators.list(request)))
+        .isEqualTo("etcdserver: permission denied: user ann lacks the role root");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"tenant,the role root", "other,a permission for any key in keyspace other"})
+  void a_denied_description_of_a_keyspace_names_what_is_missing(String keyspace, String missing) {
+    var keyspaces = KeyspacesGrpc.newBlockingStub(ann("default"));
+    var request = ListKeyspacesRequest.newBuilder().setName(keyspace).build();
+    assertThat(failure("PERMISSION_DENIED", () -> keyspaces.list(request)))
+        .isEqualTo("etcdserver: permission denied: user ann lacks " + missing);
+  }
+
+  @Test
+  void a_method_of_etcd_for_root_keeps_its_text() {
+    var users = AuthGrpc.newBlockingStub(ann("default"));
+    var request = AuthRoleAddRequest.newBuilder().setName("mine").build();
+    assertThat(failure("PERMISSION_DENIED", () -> users.roleAdd(request)))
+        .isEqualTo("etcdserver: permission denied");
   }
 
   @ParameterizedTest

@@ -6,6 +6,7 @@ import static io.concordkv.edge.spec.MethodScope.CLUSTER;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.edge.auth.CallPermission;
+import io.concordkv.edge.call.NamedDenial;
 import io.concordkv.edge.call.ServiceBuilder;
 import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
@@ -267,10 +268,11 @@ final class KeyspaceService {
     if (request.getName().isEmpty()) {
       describe(request, call);
     } else if (hosted.find(request.getName()) instanceof KeyspaceLocation.Sharded) {
-      users.requirePermissionIn(
-          request.getName(), false, call.handle(_ -> {}), () -> describe(request, call));
+      var check = NamedDenial.inKeyspace(LIST, call.handle(_ -> {}), request.getName());
+      users.requirePermissionIn(request.getName(), false, check, () -> describe(request, call));
     } else {
-      users.requireRoot(call.handle(_ -> {}), () -> describe(request, call));
+      users.requireRoot(
+          NamedDenial.ofRoot(LIST, call.handle(_ -> {})), () -> describe(request, call));
     }
   }
 

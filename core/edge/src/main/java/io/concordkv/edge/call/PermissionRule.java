@@ -2,6 +2,7 @@ package io.concordkv.edge.call;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.edge.auth.CallPermission;
+import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Caller;
@@ -64,26 +65,31 @@ public final class PermissionRule {
   }
 
   /// Runs `next` on the node's loop, or fails `reply`.
-  void admit(CallPermission permission, Reply<?> reply, Runnable next) {
-    admission.admit(permission, reply, next);
+  void admit(MethodSpec<?, ?> spec, CallPermission permission, Reply<?> reply, Runnable next) {
+    boolean needsRoot =
+        permission == CallPermission.ROOT || permission == CallPermission.LATEST_ROOT;
+    admission.admit(permission, needsRoot ? NamedDenial.ofRoot(spec, reply) : reply, next);
   }
 
   /// Wraps the handler of a stream. It starts after the permission is checked and the node knows
   /// the session of the client, so that the node can decide about each message at once.
   public <Q, A> ServerCallHandler<Q, A> guard(
-      CallPermission permission, ServerCallHandler<Q, A> handler) {
-    return guardFor(permission, _ -> handler);
+      MethodSpec<?, ?> spec, ServerCallHandler<Q, A> handler) {
+    return guardFor(spec, spec.permission(), _ -> handler);
   }
 
-  /// As [#guard], with a handler that depends on the proved caller.
+  /// Checks `permission` for a call of `spec`, and then starts the handler for the proved caller.
   public <Q, A> ServerCallHandler<Q, A> guardFor(
-      CallPermission permission, Function<Caller, ServerCallHandler<Q, A>> handler) {
+      MethodSpec<?, ?> spec,
+      CallPermission permission,
+      Function<Caller, ServerCallHandler<Q, A>> handler) {
     return permission == CallPermission.ANYBODY
         ? handler.apply(Caller.NOBODY)
-        : guardWith((reply, next) -> admit(permission, reply, next), handler);
+        : guardWith((reply, next) -> admit(spec, permission, reply, next), handler);
   }
 
-  /// As [#guardFor], with a `check` that runs its task or fails its reply.
+  /// Starts the handler for the proved caller after `check`, which runs its task or fails its
+  /// reply.
   public <Q, A> ServerCallHandler<Q, A> guardWith(
       BiConsumer<Reply<?>, Runnable> check, Function<Caller, ServerCallHandler<Q, A>> handler) {
     return (call, headers) -> {

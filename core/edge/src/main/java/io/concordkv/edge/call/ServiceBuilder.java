@@ -67,8 +67,7 @@ public final class ServiceBuilder {
 
   public <Q extends Message, A> ServiceBuilder stream(
       MethodSpec<Q, A> spec, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    var guarded =
-        new StreamMemory<>(memory.of(spec), permissionRule.guard(spec.permission(), handler));
+    var guarded = new StreamMemory<>(memory.of(spec), permissionRule.guard(spec, handler));
     return add(spec, slowCalls.traced(memberTypeRule.guard(spec.members(), guarded)));
   }
 

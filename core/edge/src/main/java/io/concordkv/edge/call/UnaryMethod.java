@@ -172,7 +172,7 @@ public final class UnaryMethod<Q extends Message, A>
         if (permissionRule.appliesTo(spec.permission())) {
           check.accept(value);
           var needed = spec.permission(value);
-          permissionRule.admit(needed, unary.handle(_ -> {}), () -> execute(value, unary));
+          permissionRule.admit(spec, needed, unary.handle(_ -> {}), () -> execute(value, unary));
         } else {
           method.run(value, unary);
         }

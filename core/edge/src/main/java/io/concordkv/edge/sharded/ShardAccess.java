@@ -1,9 +1,9 @@
 package io.concordkv.edge.sharded;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.edge.auth.CallPermission;
 import io.concordkv.edge.call.ClusterAuthentication;
+import io.concordkv.edge.call.NamedDenial;
 import io.concordkv.edge.call.PermissionRule;
 import io.concordkv.edge.call.ReceivedMessage;
 import io.concordkv.edge.call.RefusedCalls;
@@ -15,15 +15,12 @@ import io.concordkv.edge.spec.MethodTrait;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.ForwardingReply;
-import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
-import io.concordkv.proto.v1.KeyedKVGrpc;
 import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.grpc.Attributes;
@@ -106,7 +103,8 @@ public final class ShardAccess {
     return guard(ServerInterceptors.intercept(service, new OwnKeysOnly(range)));
   }
 
-  /// The user of a watch stream of a shard, which has no users of its own; empty: none.
+  /// The user of a watch stream of a shard, which has no users of its own; the name is empty
+  /// without a user.
   public static String userOf(ServerCall<?, ?> call) {
     return Objects.requireNonNullElse(call.getAttributes().get(USER), "");
   }
@@ -118,34 +116,6 @@ public final class ShardAccess {
       case ANYBODY, CONTENT ->
           spec.has(MethodTrait.CHECKS_KEYS) || CHECKED.contains(spec.method().getServiceName());
     };
-  }
-
-  /// Clients of etcd compare the exact text of an error, and `KeyedKV` stands in for etcd's writes.
-  private static boolean hasOwnErrors(MethodSpec<?, ?> spec) {
-    var service = String.valueOf(spec.method().getServiceName());
-    return service.startsWith("concordkv.") && !service.equals(KeyedKVGrpc.SERVICE_NAME);
-  }
-
-  /// Names the user and the keyspace if the user has no permission there.
-  private record NamedDenial(Reply<?> request, String keyspace, boolean writes)
-      implements ForwardingReply<Void> {
-    @Override
-    public void done(Void nothing) {}
-
-    @Override
-    public void failed(ConcordException error) {
-      var code = error.code();
-      if (code != ErrorCode.PERMISSION_DENIED) {
-        request.failed(error);
-        return;
-      }
-      var user = caller().principal().name();
-      request.failed(
-          new ConcordException(
-              code,
-              "%s: user %s lacks %s permission for any key in keyspace %s"
-                  .formatted(code.message(), user, writes ? "write" : "a", keyspace)));
-    }
   }
 
   private final class Admission implements ServerInterceptor {
@@ -163,7 +133,7 @@ public final class ShardAccess {
       Function<Caller, ServerCallHandler<Q, A>> handler =
           caller -> spec.has(MethodTrait.WAITS) ? named(caller, next) : next;
       if (!isForUsers(spec)) {
-        return permissions.guardFor(CallPermission.ROOT, handler).startCall(call, headers);
+        return permissions.guardFor(spec, CallPermission.ROOT, handler).startCall(call, headers);
       }
       boolean writes =
           spec.scope() == MethodScope.LEASES
@@ -173,10 +143,7 @@ public final class ShardAccess {
           .guardWith(
               (reply, start) ->
                   users.requirePermissionIn(
-                      keyspace,
-                      writes,
-                      hasOwnErrors(spec) ? new NamedDenial(reply, keyspace, writes) : reply,
-                      start),
+                      keyspace, writes, NamedDenial.inKeyspace(spec, reply, keyspace), start),
               handler)
           .startCall(call, headers);
     }
