@@ -110,7 +110,8 @@ public final class CommandRunner {
     if (exit == ExitCode.INTERRUPTED) {
       err.println("interrupted");
     } else {
-      err.println("Error: " + text(failure, session.keyspace()) + askAgain(failure, command));
+      err.println(
+          "Error: " + text(failure, command, session.keyspace()) + askAgain(failure, command));
     }
     return exit.number();
   }
@@ -119,7 +120,7 @@ public final class CommandRunner {
     return ServerErrors.is(refused, ErrorCode.LOGIN_FAILED, ErrorCode.LOGIN_WITHOUT_PASSWORD);
   }
 
-  private static String text(Exception failure, String keyspace) {
+  private static String text(Exception failure, CommandLine command, String keyspace) {
     var message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
     boolean mayHaveOwnUsers = !keyspace.isEmpty() && !keyspace.equals("default");
     return switch (failure) {
@@ -127,7 +128,7 @@ public final class CommandRunner {
           message + ". Check --endpoints, and --keyspace or CONCORD_KEYSPACE";
       case ClientException.Unreachable _ ->
           message + ". Is the server running? try: concord status --endpoints=...";
-      case ClientException.OutcomeUnknown _ -> message + ": " + checkOf(message);
+      case ClientException.OutcomeUnknown _ -> message + ": " + checkOf(command);
       case ClientException.Overdue _ ->
           message + ". Is there a leader? try: concord status --cluster";
       case ClientException.Rejected lost when lost.isConnectionLost() ->
@@ -186,18 +187,18 @@ public final class CommandRunner {
         .orElse("");
   }
 
-  /// Returns the command that shows whether a call took effect.
-  private static String checkOf(String message) {
-    var call = message.substring(0, message.indexOf(' '));
-    if (call.startsWith("Member") || call.equals("Replace")) {
-      return "concord member list";
+  /// Returns the command that shows whether `command` took effect.
+  private static String checkOf(CommandLine command) {
+    var group = command.getParent();
+    if (group != null && group.getParent() != null) {
+      for (var name : List.of("status", "get", "list")) {
+        if (group.getSubcommands().containsKey(name)) {
+          return "concord " + group.getCommandName() + " " + name;
+        }
+      }
     }
-    if (call.startsWith("Lease")) {
-      return "concord lease list";
-    }
-    return switch (call) {
-      case "MoveLeader" -> "concord status --cluster";
-      case "Create", "Alter", "Drop" -> "the command `list`, such as concord keyspace list";
+    return switch (command.getCommandName()) {
+      case "compact", "defrag", "move-leader" -> "concord status --cluster";
       default -> "concord get";
     };
   }

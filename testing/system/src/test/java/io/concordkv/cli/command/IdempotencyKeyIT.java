@@ -10,6 +10,10 @@ import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;
 import io.concordkv.proto.v1.KeyedKVGrpc;
+import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -19,10 +23,12 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The option `--idempotency-key`, and the advice after an unknown outcome.
@@ -102,6 +108,53 @@ final class IdempotencyKeyIT {
     var words = List.of("--endpoints=" + NODE.endpoints(), "txn");
     var ran = LocalCommand.run(Map.of(), "\nput k 1 --idempotency-key=a\n\n", words);
     assertThat(ran.err()).contains("invalid txn request");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "validator create v --prefix=p, validator list",
+    "keyspace create k, keyspace list",
+    "role add r, role get",
+    "auth enable, auth status",
+    "lease revoke 1, lease list",
+    "compact 1, status --cluster"
+  })
+  void an_unknown_outcome_names_the_command_that_shows_it(String command, String check)
+      throws IOException {
+    var timeout = Status.UNAVAILABLE.withDescription("etcdserver: request timed out");
+    var server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .fallbackHandlerRegistry(new FailingMethods(timeout))
+            .build()
+            .start();
+    try {
+      assertThat(run("127.0.0.1:" + server.getPort(), command).err().strip())
+          .endsWith("check before you repeat it: concord " + check);
+    } finally {
+      server.shutdownNow();
+    }
+  }
+
+  /// Ends each call with `status`, except for the checks of a client's search.
+  private static final class FailingMethods extends HandlerRegistry {
+    private final Status status;
+
+    FailingMethods(Status status) {
+      this.status = status;
+    }
+
+    @Override
+    public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String host) {
+      if (name.endsWith("/Check") || name.endsWith("/Status")) {
+        return null;
+      }
+      return ServerMethodDefinition.create(
+          KVGrpc.getPutMethod().toBuilder().setFullMethodName(name).build(),
+          (call, _) -> {
+            call.close(status, new Metadata());
+            return new ServerCall.Listener<>() {};
+          });
+    }
   }
 
   @ParameterizedTest
