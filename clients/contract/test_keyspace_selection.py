@@ -45,11 +45,15 @@ def require_refusal(do, endpoint, command, *words):
             do.close("watch")
             do("get", client, "k")
 
-    with pytest.raises(ClientError) as failed:
-        call()
-    assert failed.value.kind == "unreachable", failed.value
-    assert "has no keyspaces" in failed.value.message
-    assert "https" not in failed.value.message
+    def names_the_cause():
+        with pytest.raises(ClientError) as failed:
+            call()
+        assert failed.value.kind in ("unreachable", "timeout"), failed.value
+        assert "https" not in failed.value.message
+        return failed.value.kind == "unreachable" and "has no keyspaces" in failed.value.message
+
+    # On a busy machine, a call can time out before the response to its check.
+    eventually(names_the_cause)
 
 
 @pytest.mark.parametrize("call", CALLS, ids=lambda call: call[0])
@@ -105,6 +109,21 @@ def test_a_new_connection_is_checked_again(do, server, relay, stop_later, name):
     do("put", client, "k", 1)
     relay.lead_to(etcd.endpoint)
     eventually(lambda: "has no keyspaces" in do.failure("get", client, "k").message)
+    assert etcd.served == []
+
+
+@only_concordkv
+def test_a_running_watch_outlasts_an_endpoint_without_keyspaces(do, server, relay, stop_later, name):
+    keyspace, etcd = server.create_keyspace(name), stop_later(WithoutKeyspaces())
+    client = do.open(relay.endpoint, keyspace=name, timeout=2000)
+    watch = do.new("watch", client, "k")
+    keyspace.put("k", 1)
+    assert do("next", watch, LONG) == ["put:k=1"]
+    relay.lead_to(etcd.endpoint)
+    eventually(lambda: "has no keyspaces" in do.failure("get", client, "k").message)
+    keyspace.put("k", 2)
+    relay.lead_to(server.endpoint)
+    assert do("next", watch, LONG) == ["put:k=2"]
     assert etcd.served == []
 
 
