@@ -89,7 +89,7 @@ public final class ConcordServer implements AutoCloseable {
       Node node, ServerConfig config, IoLoop loop, @Nullable AuditLog audit) {
     Check.that(!config.listen().isEmpty(), "a server needs a listen address");
     var arrivals = ArrivalMemory.of(node.memory());
-    var keyspaces = new HostedKeyspaces(node);
+    var keyspaces = new HostedKeyspaces(node.shards(), node.keyspaces(), node.cuts());
     var methods = new KeyspaceMethods();
     var clients = new OpenClients();
     var server =
@@ -108,7 +108,9 @@ public final class ConcordServer implements AutoCloseable {
             assembled.hotspots(),
             assembled.tracer(),
             clients);
-    var protection = new ClusterAuthentication(node);
+    var protection =
+        new ClusterAuthentication(
+            node.env(), node.defaultShard(), node.users(), node::hearsCluster);
     var services =
         new EtcdServices(
             server, features, assembled.validators(), config.auth(), protection, process);
@@ -135,9 +137,9 @@ public final class ConcordServer implements AutoCloseable {
     var paths =
         new HttpPaths(
             "HTTP pages",
-            node,
+            node.memory(),
             checks,
-            new MetricsPath(node, page, () -> !protection.isEnabled()),
+            new MetricsPath(node.defaultShard(), page, () -> !protection.isEnabled()),
             browsers,
             switches,
             gateway,
@@ -146,9 +148,9 @@ public final class ConcordServer implements AutoCloseable {
     var probes =
         new HttpPaths(
             "HTTP probes",
-            node,
+            node.memory(),
             checks,
-            new MetricsPath(node, page, () -> true),
+            new MetricsPath(node.defaultShard(), page, () -> true),
             browsers,
             switches,
             null,

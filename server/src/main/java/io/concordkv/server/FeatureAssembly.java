@@ -47,27 +47,33 @@ record FeatureAssembly(
       CallCounts calls,
       IoLoop loop) {
     var node = server.node();
-    var validators = new KnownValidators(node, config.plugins());
-    var hotspots = new Hotspots(server.keyspaces(), node.memory());
-    var site = new LocalSite(node);
-    var primaryGate = new PrimaryGate(node, server.clients().connections());
+    var shards = node.shards();
+    var keyspaces = server.keyspaces();
+    var tenants = new ProtectedTenants(shards, node.journals());
+    var validators =
+        new KnownValidators(
+            shards, node.keyspaces(), node::hearsCluster, node.memory(), config.plugins());
+    var hotspots = new Hotspots(keyspaces, node.memory());
+    var site = new LocalSite(shards);
+    var primaryGate = new PrimaryGate(shards, node.standby(), server.clients().connections());
     var load = new LoadRecorder(node, config.httpRules().metrics(), calls, loop::schedule);
     var notices = new ValidatorNotices(node.id(), others.members(), others.channels());
     var queries =
         new RequestProxy(
             others.channels(), node.memory(), others.clients()::describe, (service, _) -> service);
-    var shadows = new ShadowService(server);
+    var shadows = new ShadowService(keyspaces);
     var certificates = InspectionAssembly.certificates(config);
     var tracing =
         config.tracing() == null ? null : new OtlpTracing(config.tracing(), System.getenv());
     return new FeatureAssembly(
         List.of(
             new ValidatorService(validators, node.keyspaces(), notices),
-            new SeriesService(server),
+            new SeriesService(
+                node.env(), keyspaces, server.methods(), node.clocks(), server.limits()),
             new IndexService(
-                node,
-                new LocalIndexes(node),
-                server.keyspaces(),
+                node.memory(),
+                new LocalIndexes(node.env(), shards, node.keyspaces()),
+                keyspaces,
                 server.methods(),
                 others.members(),
                 queries),
@@ -76,11 +82,11 @@ record FeatureAssembly(
             InspectionAssembly.of(server, config, others, load, hotspots, shadows, certificates),
             new CertificateMetrics(certificates),
             new PeerRulesTimer(certificates),
-            new TenantService(node, server.keyspaces(), config.tls()),
-            new BackupService(node),
-            new JournalService(node),
+            new TenantService(keyspaces, node.journals(), config.tls()),
+            new BackupService(shards, node.backups(), tenants),
+            new JournalService(node.defaultShard().access(), node.journals(), tenants),
             shadows,
-            new StandbyService(node.standby(), new ProtectedTenants(node)::admit),
+            new StandbyService(node.standby(), tenants::admit),
             site,
             primaryGate),
         validators,

@@ -26,7 +26,6 @@ import io.concordkv.edge.metrics.CallCounts;
 import io.concordkv.edge.sharded.ShardOutages;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.server.http.HealthChecks;
 import io.concordkv.server.http.HttpAnswer;
@@ -43,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Assembles the handlers of each keyspace from the parts that all keyspaces of a server share.
 final class HandlerAssembly {
-  private final Node node;
+
   private final HostedKeyspaces keyspaces;
   private final EtcdServices services;
   private final ServerConfig config;
@@ -66,7 +65,7 @@ final class HandlerAssembly {
       HttpPaths paths,
       MemberConnections others,
       IoLoop loop) {
-    node = server.node();
+    var node = server.node();
     keyspaces = server.keyspaces();
     this.services = services;
     this.config = config;
@@ -91,7 +90,7 @@ final class HandlerAssembly {
         selector(),
         this::refusePort,
         keyspaces,
-        new HistoryHeader(node, keyspaces),
+        new HistoryHeader(keyspaces.local().defaultShard(), keyspaces),
         new KeyspaceHandlers(services.methods(), paths.front(), null, services),
         services.fallback(),
         this::create,
@@ -103,7 +102,7 @@ final class HandlerAssembly {
     return new CertificateRoutes(
         routes,
         selector(),
-        new KnownBindings(node, keyspaces, connections, routes::endStreams, loop.thread()),
+        new KnownBindings(keyspaces, connections, routes::endStreams, loop.thread()),
         new RequestMessages(services.methods()),
         why -> refuse(why, service -> AuditedCalls.of(service, services.audit(), "")));
   }
@@ -119,7 +118,7 @@ final class HandlerAssembly {
       case KeyspaceLocation.Part(var store, var range) ->
           hosted(name, store, services.ofShard(name, store, range, membersOf(name)));
       case KeyspaceLocation.Sharded(var router) -> {
-        var sharded = services.ofShardedKeyspace(name, router, node, membersOf(name));
+        var sharded = services.ofShardedKeyspace(name, router, membersOf(name));
         var methods = sharded.methods();
         Supplier<List<Long>> ids =
             () -> keyspaces.router(name, router).all().stream().map(ShardDescriptor::id).toList();

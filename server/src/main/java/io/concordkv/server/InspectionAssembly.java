@@ -42,6 +42,7 @@ final class InspectionAssembly {
       ShadowService shadows,
       OwnCertificates certificates) {
     var node = server.node();
+    var shards = node.shards();
     var keyspaces = server.keyspaces();
     var clients = server.clients();
     var audit = server.audit();
@@ -49,19 +50,19 @@ final class InspectionAssembly {
     var survey = new MemberSurvey(node.id(), others.members(), questions, keyspaces::map);
     var subjects = new ArrayList<InspectionCalls>();
     subjects.add(new OpenTransactionCalls(node.transactions(), keyspaces, survey));
-    subjects.add(new SessionCalls(node, audit == null ? List.of() : List.of("audit")));
+    subjects.add(new SessionCalls(shards, audit == null ? List.of() : List.of("audit")));
     subjects.add(new BrowseCalls());
-    subjects.add(new WatcherCalls(node, survey, others.members(), clients.watches()));
+    subjects.add(new WatcherCalls(shards, survey, others.members(), clients.watches()));
     subjects.add(new ConnectionCalls(node.id(), survey, others.members(), clients.connections()));
-    subjects.add(new LeadershipCalls(node, survey));
+    subjects.add(new LeadershipCalls(shards, survey));
     subjects.add(
         new DescriptionCalls(node, survey, localReport(node, config, load, shadows, certificates)));
-    subjects.add(new UpgradeCalls(node));
+    subjects.add(new UpgradeCalls(node.loop(), node.upgrade()));
     subjects.add(new LoadCalls(survey, load));
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));
-    subjects.add(new LeaseCalls(node));
+    subjects.add(new LeaseCalls(node.loop()));
     subjects.add(new AccessCalls());
-    subjects.add(new AuditCalls(node, survey, audit));
+    subjects.add(new AuditCalls(shards, survey, audit));
     return (service, keyspace) -> subjects.forEach(each -> each.bind(service, keyspace));
   }
 

@@ -139,12 +139,13 @@ final class ChargedMethodsIT {
   private static long counted(Count count) {
     var node = server.node();
     return NodeAnswers.<Long>ofCluster(reply ->
-        node.inspect(
-            () ->
-                node.admission().counts().values().stream()
-                    .mapToLong(each -> each.get(count))
-                    .sum(),
-            reply));
+        node.loop()
+            .inspect(
+                () ->
+                    node.admission().counts().values().stream()
+                        .mapToLong(each -> each.get(count))
+                        .sum(),
+                reply));
   }
 
   @Test

@@ -93,7 +93,7 @@ final class HealthChecksIT {
     var free = new AtomicLong(300 << 20);
     RealEnv.layerFiles(directory, files -> withFreeSpace(files, free));
     try (var server = LiveServer.open(directory, NodeConfig.DEFAULT, UnaryOperator.identity())) {
-      free.set(server.node().diskReserveBytes() + (1 << 20));
+      free.set(server.node().shards().diskReserveBytes() + (1 << 20));
       awaitCondition(server, "disk_low", 1);
       assertThat(get(server, "/health")).startsWith("200").contains("disk_low");
       assertThat(get(server, "/readyz/disk_space")).startsWith("503");

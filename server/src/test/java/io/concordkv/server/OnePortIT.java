@@ -38,7 +38,8 @@ class OnePortIT {
       var arrivals = ArrivalMemory.of(node.memory());
       var http =
           new HttpService(
-              new HttpPaths("test", node, null, null, null, switches, null, arrivals, List.of()),
+              new HttpPaths(
+                  "test", node.memory(), null, null, null, switches, null, arrivals, List.of()),
               exchange -> exchange.answer(200, Map.of(), new byte[LARGE_BYTES]));
       var listen = ListenAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       var connection = new EmbeddedChannel(OnePort.open(http, null, listen, null));

@@ -234,13 +234,15 @@ final class SnapshotReadsIT {
         var inOrder = Executors.newSingleThreadExecutor()) {
       methods.searchWith(
           (name, found, refused) -> inOrder.execute(() -> evading.find(name, found, refused)));
+      var node = server.node();
       new PointRead(
               new KeyspaceCalls(methods, "default", new Metadata(), Attributes.EMPTY, failed),
               new StoreGateway(
-                  server.node().transactions(),
-                  new HostedKeyspaces(server.node()),
+                  node.transactions(),
+                  new HostedKeyspaces(node.shards(), node.keyspaces(), node.cuts()),
                   methods,
-                  new ClusterAuthentication(server.node()),
+                  new ClusterAuthentication(
+                      node.env(), node.defaultShard(), node.users(), node::hearsCluster),
                   RequestLimits.DEFAULT),
               request.build(),
               128,

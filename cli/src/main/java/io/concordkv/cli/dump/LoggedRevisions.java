@@ -6,7 +6,7 @@ import io.concordkv.cli.dump.LogSurvey.Era;
 import io.concordkv.cli.dump.LogSurvey.Fate;
 import io.concordkv.cli.dump.StoredState.Applied;
 import io.concordkv.mvcc.Mutation;
-import io.concordkv.node.Node;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
@@ -42,7 +42,7 @@ final class LoggedRevisions implements AutoCloseable {
   LoggedRevisions(Path directory, @Nullable StoredState stored, LogSurvey survey) {
     this.directory = directory;
     this.stored = stored;
-    group = survey.group(Node.GROUP);
+    group = survey.group(ShardMap.DEFAULT_SHARD);
     if (group != null && stored != null) {
       group.applied(stored.applied());
     }
@@ -88,7 +88,7 @@ final class LoggedRevisions implements AutoCloseable {
 
     @Override
     public void entry(long of, Era in, Entry entry, Fate fate) {
-      if (of != Node.GROUP
+      if (of != ShardMap.DEFAULT_SHARD
           || group == null
           || stored == null
           || in != group.newest()
@@ -121,7 +121,7 @@ final class LoggedRevisions implements AutoCloseable {
   /// Returns the result of a committed change, or null if it is unknown. Call it for all such
   /// entries in order.
   @Nullable Applied of(long ofGroup, Era in, Entry entry) {
-    var change = ofGroup == Node.GROUP ? envelope(entry) : null;
+    var change = ofGroup == ShardMap.DEFAULT_SHARD ? envelope(entry) : null;
     if (change == null || group == null) {
       return null;
     }

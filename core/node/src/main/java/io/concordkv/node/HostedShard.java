@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Lifetime;
 import io.concordkv.base.env.Scheduler;
@@ -399,6 +400,12 @@ public final class HostedShard implements EtcdStore {
   @Override
   public void observeMemberType(Consumer<MemberType> observer) {
     loop.post(() -> parts.readiness.observeMemberType(observer));
+  }
+
+  /// Reports the ids of the cluster on the loop, now and after each change. Only the default shard
+  /// has them.
+  public void observeHistories(Consumer<HistoryIds> observer) {
+    loop.post(() -> stateMachine().tables().histories().observe(observer));
   }
 
   /// Runs `task` once a leader is known and, in the default shard, this node has published itself.

@@ -1,18 +1,14 @@
 package io.concordkv.node;
 
-import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.control.BackupSchedules;
 import io.concordkv.node.control.ClusterPlacement;
@@ -21,13 +17,12 @@ import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.cut.ConsistentCuts;
 import io.concordkv.node.health.ClockWatch;
 import io.concordkv.node.health.WatchedEnv;
-import io.concordkv.node.limits.MemoryShare;
 import io.concordkv.node.members.ClusterUpgrade;
 import io.concordkv.node.members.MemberCalls;
-import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
 import io.concordkv.node.members.UndialedMember;
 import io.concordkv.node.members.UserReplication;
+import io.concordkv.node.requests.NodeLoop;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.sharded.ShardSplits;
 import io.concordkv.node.sharded.ShardedTransactions;
@@ -37,7 +32,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// One running node, as its server sees it. [NodeAssembly] builds and drives its parts.
@@ -59,11 +53,14 @@ public final class Node {
   final NodeAssembly parts;
   private final Env env;
   private final HostedShard defaultShard;
+  private final LocalShards shards;
 
   private Node(WatchedEnv env, NodeAssembly parts) {
     this.env = env;
     this.parts = parts;
     defaultShard = parts.shards.defaultShard();
+    shards =
+        new LocalShards(new NodeLoop(env.loop(), parts::isClosed), parts.shards, parts.identity);
   }
 
   /// Opens or creates the node in the files of `env` and starts it. Blocks. Called on the loop.
@@ -80,6 +77,16 @@ public final class Node {
     return env;
   }
 
+  /// Lets other threads read the state of this node.
+  public NodeLoop loop() {
+    return shards.loop();
+  }
+
+  /// The shards with a replica on this node, and the shard map.
+  public LocalShards shards() {
+    return shards;
+  }
+
   /// The budget that this node shares with its server.
   public MemoryBudget memory() {
     return env.memory();
@@ -90,21 +97,6 @@ public final class Node {
     return env.files().usableSpace();
   }
 
-  /// The files of this node, which are encrypted if its data is. Any thread may use them.
-  public FileSystem files() {
-    return env.files();
-  }
-
-  /// The memory of each keyspace on this member. Internal. On the loop.
-  public List<MemoryShare> memoryShares() {
-    return parts.shards.limits().memoryShares(defaultShard.stateMachine().shardMap());
-  }
-
-  /// The free space on the disk that the log and the compactions need. On the loop.
-  public long diskReserveBytes() {
-    return parts.shards.limits().diskReserveBytes();
-  }
-
   /// The admission control for client calls, and its counters. On the loop.
   public FairAdmission admission() {
     return parts.shards.admission();
@@ -113,25 +105,6 @@ public final class Node {
   /// The open files that this node shares with its server.
   public FileBudget fileBudget() {
     return env.fileBudget();
-  }
-
-  /// Replies with the result of `read`, which runs on the loop and must be short. Fails if this
-  /// node has stopped, or if `read` throws a [ConcordException]. Any thread may call it.
-  public <T> void inspect(Supplier<T> read, Reply<T> reply) {
-    env.loop()
-        .post(() -> {
-          T result;
-          try {
-            if (parts.isClosed()) {
-              throw new ConcordException(ErrorCode.STOPPED);
-            }
-            result = read.get();
-          } catch (ConcordException refused) {
-            reply.failed(refused);
-            return;
-          }
-          reply.done(result);
-        });
   }
 
   /// Whether this node has a peer connection to another member. On the loop.
@@ -147,12 +120,6 @@ public final class Node {
     long heard =
         voters.stream().filter(each -> each.id() == id() || parts.host.hears(each.id())).count();
     return 2 * heard > voters.size() || parts.host.hears(defaultShard.replica().status().leader());
-  }
-
-  /// Whether this member has applied all entries of `default` that it knows to be committed. On the
-  /// loop.
-  public boolean hasAppliedCommits() {
-    return defaultShard.replica().applyLag() == 0;
   }
 
   /// The members that have connected to this node, but cannot be dialed. On the loop.
@@ -191,17 +158,6 @@ public final class Node {
   /// For the simulator; on the loop.
   public long removedIn(long shard) {
     return parts.host.log().removedIn(shard);
-  }
-
-  /// Reports the keyspaces and shards of the cluster to `observer`, now and at each change. On the
-  /// loop.
-  public void observeShardMap(Consumer<ShardMap> observer) {
-    env.loop().post(() -> parts.shards.observe(observer));
-  }
-
-  /// Reports the ids of the cluster to `observer`, now and at each change. On the loop.
-  public void observeHistories(Consumer<HistoryIds> observer) {
-    env.loop().post(() -> defaultShard.stateMachine().tables().histories().observe(observer));
   }
 
   /// Runs `observer` now and after each change of the nodes of the cluster. On the loop.
@@ -332,11 +288,6 @@ public final class Node {
   /// Reports the start and the end of [#conditions] to `observer`, one line each. On the loop.
   public void observeConditions(Consumer<String> observer) {
     env.loop().post(() -> parts.conditionLog.observe(observer));
-  }
-
-  /// Whether the directory holds a node. If not, its [Bootstrap] decides the identity.
-  public static boolean isSettled(FileSystem files) {
-    return MemberIdentity.isSettled(files);
   }
 
   /// Runs `task` as soon as this node has a state. It may first have to get one from a peer.

@@ -5,7 +5,7 @@ import io.concordkv.edge.keyspace.ShardName;
 import io.concordkv.edge.memory.KeyspaceMemory;
 import io.concordkv.edge.sharded.ShardedKvService;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import java.util.List;
@@ -32,10 +32,9 @@ public record InspectedKeyspace(
   }
 
   /// The replicas of the selected keyspace or shard on this member. On the loop.
-  public List<HostedShard> replicas(Node node) {
-    var map = node.defaultShard().stateMachine().shardMap();
-    return shards(map).stream()
-        .map(shard -> node.hosted(shard.id()))
+  public List<HostedShard> replicas(LocalShards local) {
+    return shards(local.map()).stream()
+        .map(shard -> local.find(shard.id()))
         .filter(Objects::nonNull)
         .toList();
   }

@@ -13,8 +13,8 @@
 ///    | keys or clients of a keyspace | `reads(method, ROOT)` | `root` of the selected keyspace |
 ///
 ///    Both are checked against the local state, so they need no quorum.
-/// 4. Read the node and its shards in `Node.inspect`. Ask all members with [MemberSurvey], and add
-///    its silent members to the response. A live view is a call with a cursor that the client
+/// 4. Read the node and its shards in `NodeLoop.inspect`. Ask all members with [MemberSurvey], and
+///    add its silent members to the response. A live view is a call with a cursor that the client
 ///    repeats.
 /// 5. Add an interface with its cases to `InspectionIT` (module `cli`), and the largest response to
 ///    `WorstCalls`.

@@ -7,9 +7,9 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.command.Alarm;
+import io.concordkv.node.requests.NodeLoop;
 import io.concordkv.node.table.SpaceCost;
 import io.concordkv.series.points.SeriesPartition;
 import java.util.List;
@@ -30,11 +30,11 @@ final class ReplicaStore implements SeriesStore {
     }
   }
 
-  private final Node node;
+  private final NodeLoop loop;
   private final HostedShard shard;
 
-  ReplicaStore(Node node, HostedShard shard) {
-    this.node = node;
+  ReplicaStore(NodeLoop loop, HostedShard shard) {
+    this.loop = loop;
     this.shard = shard;
   }
 
@@ -118,6 +118,6 @@ final class ReplicaStore implements SeriesStore {
   }
 
   private <T> T inspect(Supplier<T> onLoop) {
-    return NodeAnswers.<T>ofCluster(reply -> node.inspect(onLoop, reply));
+    return NodeAnswers.<T>ofCluster(reply -> loop.inspect(onLoop, reply));
   }
 }

@@ -4,8 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.edge.local.NodeAnswers;
-import io.concordkv.node.Node;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
@@ -105,13 +103,6 @@ final class SeriesDeclarations {
     return retention == 0 || nowMillis == 0
         ? SortedPoints.FIRST_MILLIS
         : Math.max(SortedPoints.FIRST_MILLIS, nowMillis - retention);
-  }
-
-  /// As [#oldestMillis], for a decision that discards points. Blocks.
-  static long oldestKeptMillis(SeriesSettings settings, Node node) {
-    return oldestMillis(
-        settings,
-        NodeAnswers.<Long>ofCluster(reply -> node.inspect(node.clocks()::retentionMillis, reply)));
   }
 
   static SeriesKeyspace describe(ShardMap map, KeyspaceDescriptor keyspace) {

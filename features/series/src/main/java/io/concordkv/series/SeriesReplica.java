@@ -2,11 +2,10 @@ package io.concordkv.series;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.edge.local.NodeAnswers;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
-import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.requests.NodeLoop;
 import io.concordkv.proto.v1.SeriesSettings;
 import io.concordkv.series.points.ColumnCodec;
 import java.time.Duration;
@@ -41,7 +40,8 @@ final class SeriesReplica {
   /// The batches of several partitions are smaller, but a read may need them all.
   private static final int MAX_SHARES = 4;
 
-  private final Node node;
+  private final MemoryBudget budget;
+  private final SeriesRetention retention;
   private final HostedShard shard;
   private final ReplicaStore store;
   private final KnownNumbers known;
@@ -69,15 +69,21 @@ final class SeriesReplica {
   private boolean failed;
 
   /// @param maxUnpacked limit of the keys with unpacked points in the shard
-  SeriesReplica(Node node, HostedShard shard, LongSupplier maxUnpacked) {
-    this.node = node;
+  SeriesReplica(
+      HostedShard shard,
+      NodeLoop loop,
+      MemoryBudget budget,
+      SeriesRetention retention,
+      LongSupplier maxUnpacked) {
+    this.budget = budget;
+    this.retention = retention;
     this.shard = shard;
     this.maxUnpacked = maxUnpacked;
-    store = new ReplicaStore(node, shard);
+    store = new ReplicaStore(loop, shard);
     // An entry takes half of the memory of a key.
     known =
         new KnownNumbers(
-            node.memory().account(MemoryUse.INDEXES, "numbers of series"),
+            budget.account(MemoryUse.INDEXES, "numbers of series"),
             () -> 2 * maxUnpacked.getAsLong());
   }
 
@@ -90,12 +96,12 @@ final class SeriesReplica {
     return writers.computeIfAbsent(
         settings.getPartitions(),
         partitions -> {
-          var memory = node.memory().account(MemoryUse.REQUESTS, "packing of series");
+          var memory = budget.account(MemoryUse.REQUESTS, "packing of series");
           return partitions == 0
               ? new TailWriter(store, memory, maxUnpacked)
               : new BatchWriter(
                   store,
-                  List.of(memory, node.memory().account(MemoryUse.ANSWERS, "packing of series")),
+                  List.of(memory, budget.account(MemoryUse.ANSWERS, "packing of series")),
                   partitions,
                   () -> maxBatches(partitions),
                   ColumnCodec.MAX_POINTS,
@@ -104,8 +110,7 @@ final class SeriesReplica {
   }
 
   private long maxBatches(int partitions) {
-    long readable =
-        Math.min(BlockPacker.MAX_BATCHES, node.memory().totalBytes() / BUDGET_BYTES_PER_BATCH);
+    long readable = Math.min(BlockPacker.MAX_BATCHES, budget.totalBytes() / BUDGET_BYTES_PER_BATCH);
     return Math.max(
         MIN_BATCHES,
         Math.min(
@@ -139,12 +144,12 @@ final class SeriesReplica {
       var latest =
           settings.getRetentionMillis() == 0
               ? settings
-              : SeriesDeclarations.settings(
-                  NodeAnswers.<ShardMap>ofCluster(node.keyspaces()::map), keyspace);
-      long retention = latest.getRetentionMillis();
-      long oldest = SeriesDeclarations.oldestKeptMillis(latest, node);
+              : SeriesDeclarations.settings(retention.latestMap(), keyspace);
+      long retentionMillis = latest.getRetentionMillis();
+      long oldest = retention.oldestKeptMillis(latest);
       attempt(() -> writer.expire(oldest, full));
-      writer.merge(oldest, retention == 0 ? Long.MAX_VALUE : retention / BLOCKS_PER_RETENTION);
+      writer.merge(
+          oldest, retentionMillis == 0 ? Long.MAX_VALUE : retentionMillis / BLOCKS_PER_RETENTION);
       if (shorter) {
         // The merge has erased old points from blocks that stay. Their series may now be empty.
         writer.expire(oldest, full);

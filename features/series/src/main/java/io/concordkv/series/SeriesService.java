@@ -3,15 +3,14 @@ package io.concordkv.series;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
 import io.concordkv.edge.auth.CallPermission;
 import io.concordkv.edge.call.ServiceBuilder;
 import io.concordkv.edge.call.UnaryCall;
-import io.concordkv.edge.feature.ServerContext;
 import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.feature.ServiceScope;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
 import io.concordkv.edge.keyspace.KeyspaceMethods;
-import io.concordkv.edge.local.NodeAnswers;
 import io.concordkv.edge.memory.AssembledAnswer;
 import io.concordkv.edge.memory.KeyspaceMemory;
 import io.concordkv.edge.metrics.MetricSamples;
@@ -27,13 +26,13 @@ import io.concordkv.edge.wire.RequestLimits;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.SplitPlans;
+import io.concordkv.node.health.ClockWatch;
 import io.concordkv.proto.v1.AlterSeriesRequest;
 import io.concordkv.proto.v1.AppendSeriesRequest;
 import io.concordkv.proto.v1.AppendSeriesResponse;
@@ -94,7 +93,7 @@ public final class SeriesService implements ServerFeature {
   private static final NeededPermission READ_NAMES =
       new NeededPermission("", Span.prefix(Bytes.of("s/")), false, 0);
 
-  private final Node node;
+  private final SeriesRetention retention;
   private final HostedKeyspaces keyspaces;
   private final KeyspaceMethods methods;
   private final SeriesUpkeep upkeep;
@@ -110,26 +109,19 @@ public final class SeriesService implements ServerFeature {
     A run(SeriesReader reader, AssembledAnswer memory) throws StatusException;
   }
 
+  /// @param clocks checks the wall clock before points expire
   public SeriesService(
-      Node node,
+      Env env,
       HostedKeyspaces keyspaces,
       KeyspaceMethods methods,
-      SeriesUpkeep upkeep,
+      ClockWatch clocks,
       RequestLimits limits) {
-    this.node = node;
     this.keyspaces = keyspaces;
     this.methods = methods;
-    this.upkeep = upkeep;
     this.limits = limits;
-  }
-
-  public SeriesService(ServerContext server) {
-    this(
-        server.node(),
-        server.keyspaces(),
-        server.methods(),
-        new SeriesUpkeep(server.node()),
-        server.limits());
+    retention =
+        new SeriesRetention(env.clock(), clocks, keyspaces.local().loop(), keyspaces.changes());
+    upkeep = new SeriesUpkeep(keyspaces.local(), env.memory(), retention);
   }
 
   @Override
@@ -199,7 +191,8 @@ public final class SeriesService implements ServerFeature {
     var declaration = SeriesDeclarations.of(0, SeriesDeclarations.initial(wanted, shards), wanted);
     // The caller has a name exactly if the default keyspace has authentication.
     boolean closed = shards == 0 && !call.principal().name().isEmpty();
-    node.keyspaces()
+    keyspaces
+        .changes()
         .createDeclared(
             name,
             KeyspaceSettings.DEFAULT.withClosed(closed),
@@ -209,7 +202,8 @@ public final class SeriesService implements ServerFeature {
   }
 
   private void alter(AlterSeriesRequest request, UnaryCall<SeriesKeyspace> call) {
-    node.keyspaces()
+    keyspaces
+        .changes()
         .change(
             map -> {
               int keyspace = SeriesDeclarations.keyspace(map, request.getName()).id();
@@ -237,7 +231,8 @@ public final class SeriesService implements ServerFeature {
   }
 
   private void listKeyspaces(UnaryCall<ListSeriesKeyspacesResponse> call) {
-    node.keyspaces()
+    keyspaces
+        .changes()
         .map(
             call.handle(map ->
                 call.attempt(() -> {
@@ -320,15 +315,11 @@ public final class SeriesService implements ServerFeature {
   /// become longer. Blocks.
   private long oldestMillis(String keyspace, long firstMillis) {
     var settings = SeriesDeclarations.settings(keyspaces.map(), keyspace);
-    long oldest =
-        SeriesDeclarations.oldestMillis(settings, node.env().clock().wall().toEpochMilli());
+    long oldest = retention.estimatedOldestMillis(settings);
     if (settings.getRetentionMillis() == 0 || firstMillis >= oldest) {
       return oldest;
     }
-    return SeriesDeclarations.oldestKeptMillis(
-        SeriesDeclarations.settings(
-            NodeAnswers.<ShardMap>ofCluster(node.keyspaces()::map), keyspace),
-        node);
+    return retention.oldestKeptMillis(SeriesDeclarations.settings(retention.latestMap(), keyspace));
   }
 
   private static RangeSeriesRequest asRange(ListSeriesRequest request) {
@@ -414,7 +405,7 @@ public final class SeriesService implements ServerFeature {
   }
 
   private void explainDenial(UnaryCall<?> call, String keyspace, List<NeededPermission> needed) {
-    var sharedUsers = isSharded(keyspace) ? node.defaultShard().access() : null;
+    var sharedUsers = isSharded(keyspace) ? keyspaces.local().defaultShard().access() : null;
     DenialDetails.explain(call, sharedUsers, keyspaces, keyspace, needed);
   }
 

@@ -1,9 +1,10 @@
 package io.concordkv.series;
 
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.edge.local.NodeAnswers;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.ShardRole;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /// The replicas with series on this member. One virtual thread maintains those that it leads; it
 /// starts with the first keyspace for series.
-public final class SeriesUpkeep implements AutoCloseable {
+final class SeriesUpkeep implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SeriesUpkeep.class);
   private static final long PAUSE_MILLIS = 1000;
 
@@ -27,7 +28,9 @@ public final class SeriesUpkeep implements AutoCloseable {
 
   private static final long MIN_SHARD_TAILS = 256;
 
-  private final Node node;
+  private final LocalShards shards;
+  private final MemoryBudget memory;
+  private final SeriesRetention retention;
   private final Map<HostedShard, SeriesReplica> replicas = new ConcurrentHashMap<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -35,13 +38,15 @@ public final class SeriesUpkeep implements AutoCloseable {
   private ShardMap map = ShardMap.EMPTY;
   private boolean started;
 
-  public SeriesUpkeep(Node node) {
-    this.node = node;
+  SeriesUpkeep(LocalShards shards, MemoryBudget memory, SeriesRetention retention) {
+    this.shards = shards;
+    this.memory = memory;
+    this.retention = retention;
   }
 
   /// Begins to follow the shard map.
-  public void start() {
-    node.observeShardMap(next -> {
+  void start() {
+    shards.observeMap(next -> {
       map = next;
       if (!started
           && !map.declarations().isEmpty()
@@ -54,20 +59,21 @@ public final class SeriesUpkeep implements AutoCloseable {
 
   SeriesReplica replica(HostedShard shard) {
     return replicas.computeIfAbsent(
-        shard, _ -> new SeriesReplica(node, shard, this::maxShardTails));
+        shard,
+        _ -> new SeriesReplica(shard, shards.loop(), memory, retention, this::maxShardTails));
   }
 
   private long maxShardTails() {
     return Math.max(
         MIN_SHARD_TAILS,
-        node.memory().totalBytes() / BUDGET_BYTES_PER_TAIL / Math.max(1, replicas.size()));
+        memory.totalBytes() / BUDGET_BYTES_PER_TAIL / Math.max(1, replicas.size()));
   }
 
   private void run() {
     try {
       while (!closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
         try {
-          NodeAnswers.<List<Runnable>>ofCluster(reply -> node.inspect(this::survey, reply))
+          NodeAnswers.<List<Runnable>>ofCluster(reply -> shards.loop().inspect(this::survey, reply))
               .forEach(Runnable::run);
         } catch (ConcordException e) {
           LOG.debug("upkeep of series postponed cause={}", e.getMessage());
@@ -83,7 +89,7 @@ public final class SeriesUpkeep implements AutoCloseable {
   /// Returns the work for each shard that this member leads. On the loop.
   private List<Runnable> survey() {
     replicas.forEach((shard, replica) -> {
-      if (!shard.equals(node.hosted(shard.id()))) {
+      if (!shard.equals(shards.find(shard.id()))) {
         replicas.remove(shard);
         replica.close();
       }
@@ -93,10 +99,10 @@ public final class SeriesUpkeep implements AutoCloseable {
     for (var declared : current.declarations().all(Declaration.Kind.SERIES)) {
       int keyspace = declared.keyspace();
       for (var shard : current.shardsOf(keyspace)) {
-        var hosted = shard.reserved() ? null : node.hosted(shard.id());
+        var hosted = shard.reserved() ? null : shards.find(shard.id());
         if (hosted != null) {
           var replica = replica(hosted);
-          if (hosted.status().leader() == node.id()
+          if (hosted.status().leader() == shards.member()
               && hosted.stateMachine().journal().role() == ShardRole.PRIMARY) {
             work.add(
                 () -> replica.maintain(keyspace, SeriesDeclarations.settings(current, keyspace)));

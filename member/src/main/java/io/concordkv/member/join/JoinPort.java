@@ -78,9 +78,10 @@ public final class JoinPort {
     var admission = new MemberAdmission(node, peerUrls);
     toNode =
         request ->
-            node.inspect(
-                () -> admission.answer(request),
-                Reply.from(response -> store(request, response), _ -> {}));
+            node.loop()
+                .inspect(
+                    () -> admission.answer(request),
+                    Reply.from(response -> store(request, response), _ -> {}));
   }
 
   /// Makes this process a candidate. Call it before the peer port opens.

@@ -2,10 +2,10 @@ package io.concordkv.member.process;
 
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.member.restoration.OnLoop;
-import io.concordkv.node.Node;
 import io.concordkv.node.UnsafeRecovery;
 import io.concordkv.node.UnsafeRecovery.Done;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.members.MemberIdentity;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -19,7 +19,7 @@ public final class ForcedCluster {
   private ForcedCluster() {}
 
   static void make(Path directory) {
-    if (!Node.isSettled(RealEnv.filesUnder(directory))) {
+    if (!MemberIdentity.isSettled(RealEnv.filesUnder(directory))) {
       return;
     }
     long cluster = OnLoop.await(directory, "recover", UnsafeRecovery::cluster);

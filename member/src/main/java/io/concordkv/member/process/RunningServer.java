@@ -216,12 +216,12 @@ public final class RunningServer implements AutoCloseable {
     if (joins != null) {
       dialer.serve(joins::page);
     }
-    tookPart = !Node.isSettled(env.files());
+    tookPart = !MemberIdentity.isSettled(env.files());
     if (!tookPart && options.start().discovery() instanceof JoinOptions join) {
       askCluster(env.files(), join, options.advertisePeer(), dialer);
     }
     var bootstrap =
-        joins == null || Node.isSettled(env.files())
+        joins == null || MemberIdentity.isSettled(env.files())
             ? bootstrap(options, env.files(), peerTls)
             : JoinWait.await(env, options, dialer, joins);
     var measured = new MeasuredEnv(env, options.server().httpRules().metrics());
@@ -326,7 +326,7 @@ public final class RunningServer implements AutoCloseable {
 
   private static Bootstrap bootstrap(
       ServerOptions options, FileSystem files, PeerCertificates tls) {
-    boolean settled = Node.isSettled(files);
+    boolean settled = MemberIdentity.isSettled(files);
     boolean named = options.start().discovery() instanceof DiscoveryOptions.Named;
     var members =
         settled || options.joining() ? FirstMembers.named(options) : FirstMembers.find(options);

@@ -3,7 +3,7 @@ package io.concordkv.member.process;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.node.Node;
+import io.concordkv.node.members.MemberIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ public final class WalDirectory {
         }
         return;
       }
-      if (Node.isSettled(RealEnv.filesUnder(dataDir))) {
+      if (MemberIdentity.isSettled(RealEnv.filesUnder(dataDir))) {
         throw refused(
             "the log of this member is missing: there is no " + link + ", but the member has data");
       }

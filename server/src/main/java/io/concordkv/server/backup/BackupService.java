@@ -14,8 +14,9 @@ import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.feature.ServiceScope;
 import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.wire.BackupMessages;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.control.BackupSchedules;
 import io.concordkv.proto.v1.BackupChangeResponse;
 import io.concordkv.proto.v1.BackupStatusRequest;
 import io.concordkv.proto.v1.BackupStatusResponse;
@@ -29,7 +30,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /// Serves `concordkv.v1.Backups`.
-public record BackupService(Node node) implements ServerFeature {
+public record BackupService(LocalShards shards, BackupSchedules backups, ProtectedTenants tenants)
+    implements ServerFeature {
   private static final MethodSpec<BackupStatusRequest, BackupStatusResponse> STATUS =
       MethodSpec.reads(BackupsGrpc.getStatusMethod(), ROOT).in(CLUSTER);
   private static final MethodSpec<ScheduleBackupRequest, BackupChangeResponse> SCHEDULE =
@@ -60,10 +62,7 @@ public record BackupService(Node node) implements ServerFeature {
   public ServerServiceDefinition bind(ServiceBuilder service) {
     return service
         .unary(STATUS, this::status)
-        .unary(
-            SCHEDULE,
-            (request, call) ->
-                new ProtectedTenants(node).admit(call, () -> schedule(request, call)))
+        .unary(SCHEDULE, (request, call) -> tenants.admit(call, () -> schedule(request, call)))
         .unary(UNSCHEDULE, this::unschedule)
         .unary(RECORD, this::record)
         .build();
@@ -71,18 +70,17 @@ public record BackupService(Node node) implements ServerFeature {
 
   private void status(BackupStatusRequest request, UnaryCall<BackupStatusResponse> call) {
     call.attemptOnLoop(
-        node,
+        shards.loop(),
         () ->
-            node.backups()
-                .refresh(
-                    call.handle(_ ->
-                        call.attemptOnLoop(node, () -> call.answer(BackupMessages.status(node))))));
+            backups.refresh(
+                call.handle(_ ->
+                    call.attemptOnLoop(
+                        shards.loop(),
+                        () -> call.answer(BackupMessages.status(shards, backups))))));
   }
 
   private void schedule(ScheduleBackupRequest request, UnaryCall<BackupChangeResponse> call) {
-    change(
-        call,
-        reply -> node.backups().schedule(request.getName(), old -> changed(old, request), reply));
+    change(call, reply -> backups.schedule(request.getName(), old -> changed(old, request), reply));
   }
 
   private BackupSchedule changed(BackupSchedule old, ScheduleBackupRequest request) {
@@ -92,13 +90,13 @@ public record BackupService(Node node) implements ServerFeature {
         request.hasEveryMillis() ? request.getEveryMillis() : old.everyMillis(),
         request.hasKeepMillis() ? request.getKeepMillis() : old.keepMillis(),
         request.hasUploadMillis() ? request.getUploadMillis() : old.uploadMillis(),
-        starts ? node.backups().nowMillis() : old.requestedMillis(),
+        starts ? backups.nowMillis() : old.requestedMillis(),
         request.hasProveMillis() ? request.getProveMillis() : old.proveMillis(),
         starts ? request.getAdopt() : old.adopts());
   }
 
   private void unschedule(UnscheduleBackupRequest request, UnaryCall<BackupChangeResponse> call) {
-    change(call, reply -> node.backups().unschedule(request.getName(), reply));
+    change(call, reply -> backups.unschedule(request.getName(), reply));
   }
 
   private void record(RecordBackupRequest request, UnaryCall<BackupChangeResponse> call) {
@@ -113,13 +111,12 @@ public record BackupService(Node node) implements ServerFeature {
             backup.getId(), backup.getFromMillis(), backup.getToMillis(), backup.getSizeBytes());
     change(
         call,
-        reply ->
-            node.backups().record(request.getLocation(), request.getEncrypted(), listed, reply));
+        reply -> backups.record(request.getLocation(), request.getEncrypted(), listed, reply));
   }
 
   private void change(UnaryCall<BackupChangeResponse> call, Consumer<Reply<Boolean>> change) {
     call.attemptOnLoop(
-        node,
+        shards.loop(),
         () ->
             change.accept(
                 call.handle(_ -> call.answer(BackupChangeResponse.getDefaultInstance()))));

@@ -7,8 +7,8 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.edge.audit.AuditedCall;
 import io.concordkv.edge.call.UnaryCall;
-import io.concordkv.node.Node;
 import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.DestinationState;
@@ -22,9 +22,14 @@ import java.util.function.Function;
 /// One call of `Journals` by an admitted caller. It finds the keyspaces in the payload, for the
 /// audit log and for [ProtectedTenants]. On the loop.
 record GuardedJournalCall(
-    Node node, ClusterCall kind, Bytes payload, UnaryCall<?> call, Completion<Bytes> reply) {
+    ClusterJournals journals,
+    ProtectedTenants tenants,
+    ClusterCall kind,
+    Bytes payload,
+    UnaryCall<?> call,
+    Completion<Bytes> reply) {
   void start() {
-    var tenants = new ProtectedTenants(node);
+
     switch (kind) {
       case DESCRIBE,
           IDENTIFY,
@@ -40,11 +45,11 @@ record GuardedJournalCall(
           SWITCHOVER ->
           send(reply);
       case CATALOG, BACKUP_CATALOG -> after(tenants::checkCatalog, () -> send(reply));
-      case RECORDS, BASE, HASH, CONTENT_HASH -> readShard(tenants);
-      case PREVIEW -> preview(tenants);
-      case OPEN -> open(tenants);
-      case ADOPT -> replace(tenants, peek(GuardedJournalCall::announced));
-      case PROMOTE -> replace(tenants, context().copies().keyspaces().values());
+      case RECORDS, BASE, HASH, CONTENT_HASH -> readShard();
+      case PREVIEW -> preview();
+      case OPEN -> open();
+      case ADOPT -> replace(peek(GuardedJournalCall::announced));
+      case PROMOTE -> replace(context().copies().keyspaces().values());
       case STAGE, STAGE_PART, COMMIT, CANCEL -> {
         audit(names(context().copies().keyspaces().values()));
         send(reply);
@@ -54,7 +59,7 @@ record GuardedJournalCall(
   }
 
   /// The check follows the read, since the tenant may enable authentication at any time.
-  private void readShard(ProtectedTenants tenants) {
+  private void readShard() {
     var shard =
         context()
             .map()
@@ -71,7 +76,7 @@ record GuardedJournalCall(
   }
 
   /// The response names the present users of the original or of the replaced keyspace.
-  private void preview(ProtectedTenants tenants) {
+  private void preview() {
     var question = peek(RestorePreview::read);
     var names = List.of(question.original(), question.keyspace().name());
     audit(List.of(question.keyspace().name()));
@@ -80,7 +85,7 @@ record GuardedJournalCall(
   }
 
   /// A restored copy gets the present users of its original.
-  private void open(ProtectedTenants tenants) {
+  private void open() {
     var request =
         peek(in -> Optional.ofNullable(DestinationState.readPlan(in)))
             .map(plan -> RestoreRequest.ofPlanId(plan.id()));
@@ -96,7 +101,7 @@ record GuardedJournalCall(
     return ClusterCatalog.read(in).keyspaces();
   }
 
-  private void replace(ProtectedTenants tenants, Collection<ClusterCatalog.Keyspace> targets) {
+  private void replace(Collection<ClusterCatalog.Keyspace> targets) {
     var names = names(targets);
     long job = peek(ByteReader::varint);
     audit(names);
@@ -117,8 +122,8 @@ record GuardedJournalCall(
   /// Ends a refused restore, so that it does not block the next one.
   private void abandon(long job, Runnable then) {
     if (context().copies().destination().job() == job) {
-      node.journals()
-          .send(ClusterCall.CANCEL, Bytes.EMPTY, Completion.of(_ -> then.run(), _ -> then.run()));
+      journals.send(
+          ClusterCall.CANCEL, Bytes.EMPTY, Completion.of(_ -> then.run(), _ -> then.run()));
     } else {
       then.run();
     }
@@ -152,10 +157,10 @@ record GuardedJournalCall(
   }
 
   private void send(Completion<Bytes> to) {
-    node.journals().send(kind, payload, to);
+    journals.send(kind, payload, to);
   }
 
   private CopyContext context() {
-    return node.journals().context();
+    return journals.context();
   }
 }

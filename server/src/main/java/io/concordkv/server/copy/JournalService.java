@@ -10,9 +10,10 @@ import io.concordkv.edge.feature.ServiceScope;
 import io.concordkv.edge.spec.MethodScope;
 import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.wire.ByteStrings;
-import io.concordkv.node.Node;
+import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.proto.v1.JournalRequest;
 import io.concordkv.proto.v1.JournalResponse;
@@ -33,10 +34,14 @@ public final class JournalService implements ServerFeature {
           .in(MethodScope.CLUSTER)
           .audits("call");
 
-  private final Node node;
+  private final AccessControl access;
+  private final ClusterJournals journals;
+  private final ProtectedTenants tenants;
 
-  public JournalService(Node node) {
-    this.node = node;
+  public JournalService(AccessControl access, ClusterJournals journals, ProtectedTenants tenants) {
+    this.access = access;
+    this.journals = journals;
+    this.tenants = tenants;
   }
 
   @Override
@@ -65,10 +70,10 @@ public final class JournalService implements ServerFeature {
             call.answer(JournalResponse.newBuilder().setPayload(ByteStrings.of(answer)).build()));
     var payload = ByteStrings.of(request.getPayload());
     // No replica checks the user again, and this member may have missed a change of users.
-    node.defaultShard()
-        .access()
-        .requireLatestRoot(
-            reply,
-            () -> call.attempt(new GuardedJournalCall(node, kind, payload, call, reply)::start));
+    access.requireLatestRoot(
+        reply,
+        () ->
+            call.attempt(
+                new GuardedJournalCall(journals, tenants, kind, payload, call, reply)::start));
   }
 }

@@ -5,10 +5,11 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.edge.wire.ErrorStatuses;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.journal.CopyErrors;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Keeps backups and standbys from passing by the authentication of a tenant. Only the cluster's
 /// root may copy or replace such a keyspace, and without authentication in `default` there is none.
-public record ProtectedTenants(Node node) {
+public record ProtectedTenants(LocalShards local, ClusterJournals journals) {
   /// Whether an admitted caller has proved a user.
   static boolean isClusterRoot(UnaryCall<?> call) {
     return !call.principal().name().isEmpty();
@@ -30,7 +31,7 @@ public record ProtectedTenants(Node node) {
       next.run();
     } else {
       call.attemptOnLoop(
-          node,
+          local.loop(),
           () ->
               check(
                   each -> !each.isHidden(),
@@ -64,7 +65,7 @@ public record ProtectedTenants(Node node) {
   /// Checks the tenants whose indexes and validators a catalog shows. Catalogs are polled, so only
   /// the replicas on this member are asked.
   void checkCatalog(Completion<Boolean> reply) {
-    var declarations = node.journals().context().map().declarations();
+    var declarations = journals.context().map().declarations();
     tenants()
         .filter(each ->
             declarations.of(each.id()).stream()
@@ -88,11 +89,11 @@ public record ProtectedTenants(Node node) {
         };
     var here = isEnforcedHere(tenant);
     // An older leader cannot be asked, and would serve the caller itself.
-    if (here.orElse(false) || !node.journals().context().ids().isKnown()) {
+    if (here.orElse(false) || !journals.context().ids().isKnown()) {
       decide.accept(here.orElse(false));
       return;
     }
-    node.journals()
+    journals
         .shards()
         .users(
             shardOf(tenant),
@@ -108,17 +109,16 @@ public record ProtectedTenants(Node node) {
   }
 
   private Stream<KeyspaceDescriptor> tenants() {
-    return node.journals().context().map().keyspaces().stream()
-        .filter(KeyspaceDescriptor::isTenant);
+    return journals.context().map().keyspaces().stream().filter(KeyspaceDescriptor::isTenant);
   }
 
   private long shardOf(KeyspaceDescriptor tenant) {
-    var shards = node.journals().context().map().shardsOf(tenant.id());
+    var shards = journals.context().map().shardsOf(tenant.id());
     return shards.isEmpty() ? 0 : shards.getFirst().id();
   }
 
   private Optional<Boolean> isEnforcedHere(KeyspaceDescriptor tenant) {
-    return Optional.ofNullable(node.hosted(shardOf(tenant)))
+    return Optional.ofNullable(local.find(shardOf(tenant)))
         .map(replica -> replica.stateMachine().auth().enabled());
   }
 

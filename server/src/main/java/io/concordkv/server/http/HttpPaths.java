@@ -7,7 +7,6 @@ import io.concordkv.edge.arrival.ArrivalMemory;
 import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.gateway.JsonGateway;
 import io.concordkv.edge.wire.ApiLevel;
-import io.concordkv.node.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -48,7 +47,7 @@ public final class HttpPaths {
   /// @param gateway null: the gateway is not served
   public HttpPaths(
       String owner,
-      Node node,
+      MemoryBudget memory,
       HealthChecks checks,
       MetricsPath metrics,
       BrowserRules rules,
@@ -59,7 +58,7 @@ public final class HttpPaths {
     this.features = features;
     this.arrivals = arrivals;
     this.owner = owner;
-    memory = node.memory();
+    this.memory = memory;
     this.rules = rules;
     routes.add(new Route("/metrics", (request, _, then) -> metrics.answer(request, then)));
     add(

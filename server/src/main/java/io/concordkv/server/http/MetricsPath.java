@@ -3,7 +3,7 @@ package io.concordkv.server.http;
 import io.concordkv.edge.call.CallCredentials;
 import io.concordkv.edge.health.SharedRuns;
 import io.concordkv.edge.metrics.MetricsPage;
-import io.concordkv.node.Node;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.access.OnBehalf;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
@@ -22,15 +22,15 @@ public final class MetricsPath {
   private static final String ALL = "all";
   private static final String WITHOUT_KEYSPACES = "without keyspaces";
 
-  private final Node node;
+  private final HostedShard defaultShard;
   private final MetricsPage page;
   private final BooleanSupplier isPublic;
   private final SharedRuns<HttpAnswer> scrapes =
       new SharedRuns<>(this::scrape, HttpAnswer.tooManyRequests());
 
   /// @param isPublic whether every client may see the series of keyspaces
-  public MetricsPath(Node node, MetricsPage page, BooleanSupplier isPublic) {
-    this.node = node;
+  public MetricsPath(HostedShard defaultShard, MetricsPage page, BooleanSupplier isPublic) {
+    this.defaultShard = defaultShard;
     this.page = page;
     this.isPublic = isPublic;
   }
@@ -50,7 +50,7 @@ public final class MetricsPath {
             }
           };
       Reply<Void> refused = Reply.from(_ -> {}, _ -> scrapes.run(WITHOUT_KEYSPACES, then));
-      node.defaultShard()
+      defaultShard
           .access()
           .requireRoot(new OnBehalf<>(refused, caller), () -> scrapes.run(ALL, then));
     }
@@ -58,22 +58,21 @@ public final class MetricsPath {
 
   /// Reads the state of the node on its loop, and writes the text elsewhere.
   private void scrape(String content, Consumer<HttpAnswer> then) {
-    node.defaultShard()
-        .status(
-            Reply.<Answer<NodeStatus>>from(
-                status -> {
-                  var text = page.read(status, content.equals(ALL));
-                  var _ =
-                      Thread.startVirtualThread(() -> {
-                        // Later scrapes wait for this response.
-                        var answer = HttpAnswer.error(500, "the metrics failed: see the log");
-                        try {
-                          answer = HttpAnswer.text(text.get()).with("Content-Type", TYPE);
-                        } finally {
-                          then.accept(answer);
-                        }
-                      });
-                },
-                error -> then.accept(HttpAnswer.error(503, error.code().message()))));
+    defaultShard.status(
+        Reply.<Answer<NodeStatus>>from(
+            status -> {
+              var text = page.read(status, content.equals(ALL));
+              var _ =
+                  Thread.startVirtualThread(() -> {
+                    // Later scrapes wait for this response.
+                    var answer = HttpAnswer.error(500, "the metrics failed: see the log");
+                    try {
+                      answer = HttpAnswer.text(text.get()).with("Content-Type", TYPE);
+                    } finally {
+                      then.accept(answer);
+                    }
+                  });
+            },
+            error -> then.accept(HttpAnswer.error(503, error.code().message()))));
   }
 }

@@ -1,12 +1,14 @@
 package io.concordkv.server.plugin;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.edge.keyspace.KeyspaceSelector;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.plugin.host.PluginDirectory;
 import io.concordkv.plugin.host.PluginThreads;
 import io.concordkv.proto.v1.ValidatorDefinition;
@@ -16,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 
 /// The validators in the shard map of this member. Any thread may call it.
 ///
@@ -30,7 +33,10 @@ public final class KnownValidators {
   private static final int THREADS =
       Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 2, 8);
 
-  private final Node node;
+  private final LocalShards shards;
+  private final KeyspaceChanges changes;
+  private final BooleanSupplier hearsCluster;
+  private final MemoryBudget memory;
   private final PluginDirectory plugins;
   private final ReadyValidators ready;
   private volatile Map<String, List<DeclaredValidator>> byKeyspace = Map.of();
@@ -44,17 +50,26 @@ public final class KnownValidators {
 
   private record PluginUse(String keyspace, String plugin) {}
 
-  public KnownValidators(Node node, PluginDirectory plugins) {
-    this.node = node;
+  /// @param hearsCluster whether this member hears the leader or a majority; called on the loop
+  public KnownValidators(
+      LocalShards shards,
+      KeyspaceChanges changes,
+      BooleanSupplier hearsCluster,
+      MemoryBudget memory,
+      PluginDirectory plugins) {
+    this.shards = shards;
+    this.changes = changes;
+    this.hearsCluster = hearsCluster;
+    this.memory = memory;
     this.plugins = plugins;
-    ready = new ReadyValidators(node.memory());
-    node.observeShardMap(this::follow);
-    node.defaultShard().observeLeader(this::followLeader);
+    ready = new ReadyValidators(memory);
+    shards.observeMap(this::follow);
+    shards.defaultShard().observeLeader(this::followLeader);
   }
 
   private void followLeader(boolean known) {
     if (known && !hasLeader) {
-      node.keyspaces().map(Reply.from(this::followLatest, _ -> {}));
+      changes.map(Reply.from(this::followLatest, _ -> {}));
     }
     hasLeader = known;
     if (!known) {
@@ -115,7 +130,7 @@ public final class KnownValidators {
 
   private DeclaredValidator create(PluginUse use, String label, ValidatorDefinition definition) {
     var own = threads.computeIfAbsent(use, _ -> new PluginThreads(label, THREADS));
-    return new DeclaredValidator(definition, use.keyspace, plugins, own, node.memory(), ready);
+    return new DeclaredValidator(definition, use.keyspace, plugins, own, memory, ready);
   }
 
   /// Whether all writes may skip the validation.
@@ -140,10 +155,10 @@ public final class KnownValidators {
       call.attempt(next);
       return;
     }
-    node.env()
+    shards
         .loop()
         .post(() -> {
-          if (!node.hearsCluster() && keyspaces.stream().allMatch(this::hasNone)) {
+          if (!hearsCluster.getAsBoolean() && keyspaces.stream().allMatch(this::hasNone)) {
             call.attempt(next);
           } else {
             refresh(call, next);
@@ -154,18 +169,17 @@ public final class KnownValidators {
   /// Whether the local map shows a keyspace other than `default` without validators. On the loop.
   private boolean hasNone(String keyspace) {
     return !keyspace.equals(KeyspaceSelector.DEFAULT)
-        && node.hasAppliedCommits()
+        && shards.defaultShard().replica().applyLag() == 0
         && map.keyspace(keyspace) != null
         && of(keyspace).isEmpty();
   }
 
   /// Runs `next` on the loop, after all changes of validators that were acknowledged before.
   void refresh(UnaryCall<?> call, Runnable next) {
-    node.keyspaces()
-        .map(
-            call.handle(latest -> {
-              followLatest(latest);
-              call.attempt(next);
-            }));
+    changes.map(
+        call.handle(latest -> {
+          followLatest(latest);
+          call.attempt(next);
+        }));
   }
 }

@@ -10,6 +10,7 @@ import io.concordkv.edge.call.MemberTypeRule;
 import io.concordkv.edge.call.OpenStreams;
 import io.concordkv.edge.call.PermissionRule;
 import io.concordkv.edge.call.ProcessLimits;
+import io.concordkv.edge.call.RateRule;
 import io.concordkv.edge.call.ReceivedMessage;
 import io.concordkv.edge.call.RefusedCalls;
 import io.concordkv.edge.call.ScopedServices;
@@ -81,6 +82,7 @@ public final class EtcdServices implements KeyspaceStreams {
   private final LeaderRule leaderRule;
   private final MemberTypeRule memberTypeRule;
   private final PermissionRule permissionRule;
+  private final RateRule rateRule;
   private final OpenStreams streams;
 
   /// The streams of the default keyspace, which stop with the member.
@@ -186,6 +188,13 @@ public final class EtcdServices implements KeyspaceStreams {
           }
         });
     permissionRule = PermissionRule.of(store.access());
+    rateRule =
+        new RateRule(
+            node.env().loop(),
+            node.admission(),
+            node.shards()::map,
+            memory.keyspace(),
+            permissionRule);
     // A replica of another keyspace is a learner only while it moves, and then serves all calls.
     memberTypeRule = new MemberTypeRule(keyspace.isEmpty() ? store::observeMemberType : _ -> {});
     streams = new OpenStreams(leaderRule);
@@ -336,7 +345,7 @@ public final class EtcdServices implements KeyspaceStreams {
 
   /// Returns the services of a sharded keyspace, which find the shards of each call.
   public ShardedServices ofShardedKeyspace(
-      String name, ShardRouter router, Node node, KeyspaceMembers members) {
+      String name, ShardRouter router, KeyspaceMembers members) {
     return new ShardedServices(
         definitions,
         shared.features,
@@ -375,7 +384,8 @@ public final class EtcdServices implements KeyspaceStreams {
   private ServerServiceDefinition guardSharded(String keyspace, ServerServiceDefinition service) {
     var guarded = shardAccess(keyspace).guard(service);
     return service.getServiceDescriptor().getName().equals(AuthGrpc.SERVICE_NAME)
-        ? new ShardedRoles(node, keyspace).addTo(guarded, service(AuthGrpc.SERVICE_NAME))
+        ? new ShardedRoles(node.defaultShard(), node.keyspaces(), keyspace)
+            .addTo(guarded, service(AuthGrpc.SERVICE_NAME))
         : guarded;
   }
 
@@ -406,14 +416,14 @@ public final class EtcdServices implements KeyspaceStreams {
 
   private ServiceBuilder service(String name, KeyspaceMemory open) {
     return new ServiceBuilder(
-            name,
-            leaderRule,
-            memberTypeRule,
-            permissionRule,
-            open,
-            slowCalls,
-            limits.receiveBytes())
-        .chargedTo(node, memory.keyspace());
+        name,
+        leaderRule,
+        memberTypeRule,
+        permissionRule,
+        rateRule,
+        open,
+        slowCalls,
+        limits.receiveBytes());
   }
 
   /// The audit log; null: none.

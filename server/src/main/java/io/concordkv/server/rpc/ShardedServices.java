@@ -113,6 +113,7 @@ public final class ShardedServices implements KeyspaceStreams {
         leaderRule,
         memberTypeRule,
         permissionRule,
+        null,
         open,
         process.slowCalls().of(memory.keyspace(), false),
         limits.receiveBytes());

@@ -3,7 +3,6 @@ package io.concordkv.server.shadow;
 import static io.concordkv.edge.auth.CallPermission.LATEST_ROOT;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.edge.feature.ServerContext;
 import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.feature.ServiceScope;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
@@ -13,7 +12,7 @@ import io.concordkv.edge.spec.MethodScope;
 import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.journal.PairRole;
@@ -52,13 +51,13 @@ public final class ShadowService implements ServerFeature {
               .atLevel(warning ? Level.WARN : Level.INFO)
               .log("{}", line));
 
-  private final Node node;
+  private final LocalShards shards;
   private final HostedKeyspaces keyspaces;
   private volatile Map<String, ShadowStatus> sampled = Map.of();
 
-  public ShadowService(ServerContext server) {
-    node = server.node();
-    keyspaces = server.keyspaces();
+  public ShadowService(HostedKeyspaces keyspaces) {
+    this.keyspaces = keyspaces;
+    shards = keyspaces.local();
   }
 
   @Override
@@ -96,7 +95,7 @@ public final class ShadowService implements ServerFeature {
   /// On the loop.
   private ShadowStatus status(String name, ShadowState state) {
     var keyspace = keyspaces.map().keyspace(name);
-    var cluster = node.defaultShard().stateMachine();
+    var cluster = shards.defaultShard().stateMachine();
     var pair = cluster.copies().pair();
     return ShadowMessages.status(state).toBuilder()
         .setClosed(keyspace != null && keyspace.isTenant() && cluster.auth().enabled())
@@ -125,7 +124,7 @@ public final class ShadowService implements ServerFeature {
 
   @Override
   public void tick() {
-    node.inspect(() -> sample(_ -> true), Reply.from(this::keep, _ -> {}));
+    shards.loop().inspect(() -> sample(_ -> true), Reply.from(this::keep, _ -> {}));
   }
 
   private void keep(Map<String, ShadowStatus> all) {
@@ -135,7 +134,7 @@ public final class ShadowService implements ServerFeature {
 
   private Map<String, ShadowStatus> sample(Predicate<HostedShard> chosen) {
     var all = new TreeMap<String, ShadowStatus>();
-    for (var hosted : node.hosted()) {
+    for (var hosted : shards.all()) {
       if (hosted.stateMachine().tables().shadow().version() == 0
           || hosted.memberType() != MemberType.VOTER
           || !chosen.test(hosted)) {
@@ -152,7 +151,7 @@ public final class ShadowService implements ServerFeature {
   /// the leader reports them, because a lagging member would miss the replicators' latest updates.
   /// On the loop.
   public void problems(BiConsumer<String, String> each) {
-    sample(hosted -> hosted.status().leader() == node.id()).entrySet().stream()
+    sample(hosted -> hosted.status().leader() == shards.member()).entrySet().stream()
         .filter(shadow -> !shadow.getValue().getProblem().isEmpty())
         .limit(MAX_PROBLEMS)
         .forEach(shadow ->

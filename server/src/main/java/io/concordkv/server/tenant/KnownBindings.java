@@ -5,7 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.edge.clients.ClientConnection;
 import io.concordkv.edge.clients.ClientConnections;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.cluster.CertificateBindings.Binding;
@@ -42,7 +42,7 @@ public final class KnownBindings {
 
   private static final long PATIENCE_MILLIS = 1000;
 
-  private final Node node;
+  private final LocalShards shards;
   private final HostedKeyspaces keyspaces;
   private final ClientConnections connections;
   private final Consumer<String> endStreams;
@@ -65,19 +65,18 @@ public final class KnownBindings {
 
   /// @param endStreams ends the streams of a keyspace, which include those that were passed here
   public KnownBindings(
-      Node node,
       HostedKeyspaces keyspaces,
       ClientConnections connections,
       Consumer<String> endStreams,
       ScheduledExecutorService timer) {
-    this.node = node;
+    shards = keyspaces.local();
     this.keyspaces = keyspaces;
     this.connections = connections;
     this.endStreams = endStreams;
     this.timer = timer;
-    node.observeShardMap(this::follow);
-    node.defaultShard().observeLeader(known -> hasLeader = known);
-    node.defaultShard().observeMemberType(type -> witness = type == MemberType.WITNESS);
+    shards.observeMap(this::follow);
+    shards.defaultShard().observeLeader(known -> hasLeader = known);
+    shards.defaultShard().observeMemberType(type -> witness = type == MemberType.WITNESS);
   }
 
   /// Streams are checked at their start only, so each change of a binding ends them.
@@ -119,13 +118,13 @@ public final class KnownBindings {
       pass(call, false, next);
     } else {
       // The loop has given this object its first shard map before it runs this task.
-      node.inspect(() -> call, Reply.from(_ -> admitUnknown(call, next, failed), failed));
+      shards.loop().inspect(() -> call, Reply.from(_ -> admitUnknown(call, next, failed), failed));
     }
   }
 
   /// On the loop.
   private void admitUnknown(CertifiedCall call, Admitted next, Consumer<ConcordException> failed) {
-    var users = node.defaultShard().stateMachine().auth();
+    var users = shards.defaultShard().stateMachine().auth();
     var name = call.certificate();
     if (find(name) != null) {
       require(call, next, failed);
@@ -197,7 +196,8 @@ public final class KnownBindings {
           }
           next.run();
         };
-    node.keyspaces()
+    keyspaces
+        .changes()
         .map(
             Reply.from(
                 map -> keyspaces.whenFollowed(map, () -> confirmed.accept(keyspaces.map())),

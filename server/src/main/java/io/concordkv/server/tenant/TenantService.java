@@ -15,13 +15,13 @@ import io.concordkv.edge.secure.ClientCertificate;
 import io.concordkv.edge.secure.ServerTls;
 import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.wire.ErrorStatuses;
-import io.concordkv.node.Node;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.cluster.CertificateBindings.Binding;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.proto.v1.BindCertificateRequest;
 import io.concordkv.proto.v1.BindingResponse;
 import io.concordkv.proto.v1.CertificateBinding;
@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
 /// Serves `concordkv.v1.Tenants`.
 ///
 /// @param tls that of the ports for clients; null: none
-public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable ServerTls tls)
+public record TenantService(
+    HostedKeyspaces keyspaces, ClusterJournals journals, @Nullable ServerTls tls)
     implements ServerFeature {
   private static final MethodSpec<CreateTenantRequest, BindingResponse> CREATE =
       MethodSpec.writes(TenantsGrpc.getCreateMethod(), LATEST_ROOT)
@@ -102,7 +103,7 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
           if (map.keyspace(name) != null) {
             return repeated(map, name, certificate);
           }
-          var founders = node.keyspaces().founders(map, replicas, 1).getFirst();
+          var founders = keyspaces.changes().founders(map, replicas, 1).getFirst();
           var creation = map.create(name, settings, founders);
           var binding = map.with(creation).bindings().bind(certificate, name, AuthUser.ROOT, id);
           return creation.and(binding.rows());
@@ -140,7 +141,7 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
     }
     var own = tls == null ? null : tls.context().certificate();
     String owner = null;
-    if (node.defaultShard().stateMachine().auth().user(certificate) != null) {
+    if (keyspaces.local().defaultShard().stateMachine().auth().user(certificate) != null) {
       owner = "a user of default";
     } else if (certificate.equals(ClientCertificate.commonName(call.serverCall()))) {
       owner = "the certificate of this call";
@@ -162,7 +163,7 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
         map -> {
           if (request.getForget()
               && map.bindings().find(certificate) != null
-              && node.defaultShard().stateMachine().auth().user(certificate) != null) {
+              && keyspaces.local().defaultShard().stateMachine().auth().user(certificate) != null) {
             throw refusal(
                 "default has a user with this name, and the certificate would then authenticate as that user. Delete that user first, or omit --forget");
           }
@@ -176,7 +177,8 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
       UnaryCall<BindingResponse> call,
       Function<ShardMap, ShardMapUpdate> edit) {
     requireClusterRoot(call);
-    node.keyspaces()
+    keyspaces
+        .changes()
         .change(
             edit,
             call.handle(map -> {
@@ -199,7 +201,8 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
   }
 
   private void list(ListBindingsRequest request, UnaryCall<ListBindingsResponse> call) {
-    node.keyspaces()
+    keyspaces
+        .changes()
         .map(
             call.reply(map ->
                 ListBindingsResponse.newBuilder()
@@ -210,7 +213,8 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
 
   private void check(CheckBindingRequest request, UnaryCall<CheckBindingResponse> call) {
     requireClusterRoot(call);
-    node.keyspaces()
+    keyspaces
+        .changes()
         .map(
             call.handle(map -> {
               var binding = map.bindings().find(request.getCertificateName());
@@ -218,7 +222,7 @@ public record TenantService(Node node, HostedKeyspaces keyspaces, @Nullable Serv
                 call.fail(ErrorStatuses.of(refusal("no certificate of this name is bound")));
                 return;
               }
-              node.journals()
+              journals
                   .shards()
                   .users(
                       map.shardsOf(binding.keyspace()).getFirst().id(),

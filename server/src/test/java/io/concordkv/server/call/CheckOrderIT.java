@@ -224,6 +224,7 @@ final class CheckOrderIT {
             new PermissionRule(
                 observer -> observer.accept(failed.contains(Check.METHOD_PERMISSION)),
                 (_, reply, _) -> reply.failed(new ConcordException(ErrorCode.PERMISSION_DENIED))),
+            null,
             memory,
             new SlowCalls(SlowCallRules.DEFAULT, CallObserver.NONE, CallTracer.OFF),
             RequestLimits.DEFAULT.receiveBytes())

@@ -2,8 +2,9 @@ package io.concordkv.edge.call;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
 import io.concordkv.edge.wire.ErrorStatuses;
-import io.concordkv.node.Node;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.members.UserReplication;
 import io.grpc.Context;
@@ -12,6 +13,7 @@ import io.grpc.ServerCallHandler;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Whether the default keyspace has authentication, which protects all other keyspaces, too.
@@ -35,7 +37,10 @@ public final class ClusterAuthentication {
 
   private static final int MAX_WAITING = 100_000;
 
-  private final Node node;
+  private final Env env;
+  private final HostedShard defaultShard;
+  private final UserReplication users;
+  private final BooleanSupplier hearsCluster;
 
   /// Whether the local replica has authentication. Written by the loop, read by any thread.
   private volatile boolean enabled;
@@ -58,16 +63,21 @@ public final class ClusterAuthentication {
 
   private record Waiting(long sinceNanos, Reply<Boolean> reply) {}
 
-  public ClusterAuthentication(Node node) {
-    this.node = node;
+  /// @param hearsCluster whether this member hears the leader or a majority; called on the loop
+  public ClusterAuthentication(
+      Env env, HostedShard defaultShard, UserReplication users, BooleanSupplier hearsCluster) {
+    this.env = env;
+    this.defaultShard = defaultShard;
+    this.users = users;
+    this.hearsCluster = hearsCluster;
     leaseEndNanos = now();
     heardNanos = leaseEndNanos;
     checkedNanos = leaseEndNanos;
-    node.defaultShard().access().observe(now -> enabled = now);
+    defaultShard.access().observe(now -> enabled = now);
   }
 
   private long now() {
-    return node.env().clock().nanos();
+    return env.clock().nanos();
   }
 
   /// Whether this member knows that authentication is enabled.
@@ -83,14 +93,13 @@ public final class ClusterAuthentication {
       return false;
     }
     if (leftNanos < LEASE.toNanos() / 2 && renewing.compareAndSet(false, true)) {
-      node.env().loop().post(() -> new Renewal().start());
+      env.loop().post(() -> new Renewal().start());
     }
     return leftNanos > 0;
   }
 
   private void await(Runnable next, Consumer<ConcordException> refused) {
-    node.env()
-        .loop()
+    env.loop()
         .post(() -> {
           if (isOff() || enabled) {
             next.run();
@@ -119,8 +128,8 @@ public final class ClusterAuthentication {
   /// Completes `ready` when no member can renew its lease by itself any more, or fails it. Call it
   /// before `auth enable` is proposed, on any thread.
   public void prepareEnable(Reply<Boolean> ready) {
-    var cluster = node.defaultShard().stateMachine();
-    node.defaultShard()
+    var cluster = defaultShard.stateMachine();
+    defaultShard
         .access()
         .whetherEnforced(
             ready,
@@ -131,7 +140,7 @@ public final class ClusterAuthentication {
               } else if (enforced) {
                 ready.done(true);
               } else {
-                node.users().await(() -> ready.done(true), ready::failed);
+                users.await(() -> ready.done(true), ready::failed);
               }
             });
   }
@@ -139,7 +148,7 @@ public final class ClusterAuthentication {
   /// Runs `done` when no member admits clients without a login any more. Call it on the loop, after
   /// `auth enable` is applied.
   public void afterLeases(Runnable done) {
-    node.users().afterLeases(done);
+    users.afterLeases(done);
   }
 
   /// One linearizable read of `default`. It runs on the loop.
@@ -149,14 +158,14 @@ public final class ClusterAuthentication {
     private boolean ended;
 
     void start() {
-      node.defaultShard()
+      defaultShard
           .access()
           .whetherEnforced(Reply.<Void>from(_ -> {}, this::failed), _ -> confirmed());
       checkLater();
     }
 
     private void checkLater() {
-      var _ = node.env().loop().after(CHECK_INTERVAL, this::checkContact);
+      var _ = env.loop().after(CHECK_INTERVAL, this::checkContact);
     }
 
     private void checkContact() {
@@ -164,10 +173,10 @@ public final class ClusterAuthentication {
         return;
       }
       long nanos = now();
-      if (node.hearsCluster() || nanos - checkedNanos > LEASE.toNanos()) {
+      if (hearsCluster.getAsBoolean() || nanos - checkedNanos > LEASE.toNanos()) {
         heardNanos = nanos;
       } else if (nanos - heardNanos >= LEASE.toNanos()
-          && (enabled || node.users().rulesOutAuthentication())) {
+          && (enabled || users.rulesOutAuthentication())) {
         grant(nanos);
       }
       checkedNanos = nanos;

@@ -2,21 +2,31 @@ package io.concordkv.edge.call;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Scheduler;
 import io.concordkv.edge.auth.CallPermission;
 import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.spec.MethodTrait;
 import io.concordkv.edge.wire.ErrorStatuses;
-import io.concordkv.node.Node;
 import io.concordkv.node.admission.CallCost;
+import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.grpc.Context;
 import io.grpc.Status;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Applies the rate limit of a keyspace to the methods with [MethodTrait#CHARGED].
-record RateRule(Node node, String keyspace, PermissionRule permissions) {
+///
+/// @param map supplies the applied shard map, which has the limit; called on the loop
+public record RateRule(
+    Scheduler loop,
+    FairAdmission admission,
+    Supplier<ShardMap> map,
+    String keyspace,
+    PermissionRule permissions) {
   /// Returns a handler that runs `method` within the rate limit.
   <Q, A> UnaryMethod.Method<Q, A> guard(MethodSpec<?, ?> spec, UnaryMethod.Method<Q, A> method) {
     if (!spec.has(MethodTrait.CHARGED)) {
@@ -28,7 +38,7 @@ record RateRule(Node node, String keyspace, PermissionRule permissions) {
   }
 
   private void charge(CallCost cost, UnaryCall<?> call, Runnable handler) {
-    var loop = new RequestDispatcher(node.env().loop());
+
     Consumer<Reply<Boolean>> start =
         admitted -> {
           call.charged(status -> report(status, call, admitted));
@@ -42,12 +52,9 @@ record RateRule(Node node, String keyspace, PermissionRule permissions) {
                 call.fail(ErrorStatuses.of(why));
               }
             });
-    loop.start(
-        rejected,
-        reply -> {
-          var map = node.defaultShard().stateMachine().shardMap();
-          node.admission().charge(map.keyspace(keyspace), cost, reply, start);
-        });
+    new RequestDispatcher(loop)
+        .start(
+            rejected, reply -> admission.charge(map.get().keyspace(keyspace), cost, reply, start));
   }
 
   /// Some failures return the token of the call. So does any outcome of a stranger's call.
@@ -57,7 +64,7 @@ record RateRule(Node node, String keyspace, PermissionRule permissions) {
     var code = stranger ? ErrorCode.USER_EMPTY : ErrorStatuses.codeOf(outcome);
     if (code != null) {
       try {
-        node.env().loop().post(() -> admitted.failed(new ConcordException(code)));
+        loop.post(() -> admitted.failed(new ConcordException(code)));
       } catch (RejectedExecutionException _) {
         // The rate limit has ended with the node.
       }

@@ -4,7 +4,6 @@ import com.google.protobuf.Message;
 import io.concordkv.edge.memory.KeyspaceMemory;
 import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.spec.MethodTrait;
-import io.concordkv.node.Node;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
@@ -18,18 +17,18 @@ public final class ServiceBuilder {
   private final LeaderRule leaderRule;
   private final MemberTypeRule memberTypeRule;
   private final PermissionRule permissionRule;
+  private final @Nullable RateRule rateRule;
   private final KeyspaceMemory memory;
   private final SlowCalls slowCalls;
   private final int limitBytes;
 
-  /// The keyspace's rate limit, or null if this service is not charged to it.
-  private @Nullable RateRule rateRule;
-
+  /// @param rateRule null for a whole sharded keyspace, whose shards apply the rate limit
   public ServiceBuilder(
       String name,
       LeaderRule leaderRule,
       MemberTypeRule memberTypeRule,
       PermissionRule permissionRule,
+      @Nullable RateRule rateRule,
       KeyspaceMemory memory,
       SlowCalls slowCalls,
       int limitBytes) {
@@ -37,16 +36,10 @@ public final class ServiceBuilder {
     this.leaderRule = leaderRule;
     this.memberTypeRule = memberTypeRule;
     this.permissionRule = permissionRule;
+    this.rateRule = rateRule;
     this.memory = memory;
     this.slowCalls = slowCalls;
     this.limitBytes = limitBytes;
-  }
-
-  /// Applies the rate limit of `keyspace` to the later methods with [MethodTrait#CHARGED]. A whole
-  /// sharded keyspace leaves that to its shards.
-  public ServiceBuilder chargedTo(Node node, String keyspace) {
-    rateRule = new RateRule(node, keyspace, permissionRule);
-    return this;
   }
 
   public <Q extends Message, A> ServiceBuilder unary(

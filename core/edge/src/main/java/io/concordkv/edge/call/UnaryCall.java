@@ -14,7 +14,6 @@ import io.concordkv.edge.spec.MethodTrait;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.edge.wire.IdempotencyHeaders;
 import io.concordkv.edge.wire.StalenessHeader;
-import io.concordkv.node.Node;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.IdempotencyKey;
@@ -22,6 +21,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.requests.AnswerMemory;
+import io.concordkv.node.requests.NodeLoop;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -353,9 +353,10 @@ public final class UnaryCall<A> extends Caller {
     }
   }
 
-  /// As [#attempt], on the loop of `node`: for a short step that reads its state.
-  public void attemptOnLoop(Node node, Runnable step) {
-    node.inspect(() -> step, handle(this::attempt));
+  /// Runs a short step that reads the node's state on its loop. An exception of the step fails the
+  /// call, as in [#attempt].
+  public void attemptOnLoop(NodeLoop loop, Runnable step) {
+    loop.inspect(() -> step, handle(this::attempt));
   }
 
   /// Returns a reply that responds to the call with the mapped result of the node.

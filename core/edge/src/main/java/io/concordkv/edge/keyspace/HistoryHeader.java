@@ -1,7 +1,7 @@
 package io.concordkv.edge.keyspace;
 
 import io.concordkv.backup.journal.HistoryIds;
-import io.concordkv.node.Node;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.table.HistoryTable;
 import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
@@ -21,9 +21,9 @@ public final class HistoryHeader {
   /// The ids of the cluster, as the loop has last reported them.
   private volatile HistoryIds ids = HistoryIds.NONE;
 
-  public HistoryHeader(Node node, HostedKeyspaces keyspaces) {
+  public HistoryHeader(HostedShard defaultShard, HostedKeyspaces keyspaces) {
     this.keyspaces = keyspaces;
-    node.observeHistories(next -> ids = next);
+    defaultShard.observeHistories(next -> ids = next);
   }
 
   /// The value for a keyspace or for one of its shards; null: unknown.

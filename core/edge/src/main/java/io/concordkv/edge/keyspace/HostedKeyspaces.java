@@ -9,7 +9,7 @@ import io.concordkv.edge.metrics.MetricSource;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.KeyspaceRights;
@@ -21,6 +21,7 @@ import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.node.cut.ConsistentCuts;
 import io.concordkv.node.journal.PairRole;
 import java.time.Instant;
@@ -36,7 +37,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The keyspaces in the shard map of a node, and the shards of the sharded ones by their
@@ -48,7 +48,9 @@ public final class HostedKeyspaces implements MetricSource {
   /// Limit of the names in [#remark].
   private static final int MAX_NAMES = 100;
 
-  private final Node node;
+  private final LocalShards local;
+  private final KeyspaceChanges changes;
+  private final ConsistentCuts cuts;
 
   /// The location of each keyspace, by its name. A change replaces the map.
   private volatile Map<String, KeyspaceLocation> places = Map.of();
@@ -120,7 +122,7 @@ public final class HostedKeyspaces implements MetricSource {
       shard.observeLeaderId(id -> {
         leader.set(id);
         choice.follow(id);
-        if (id != 0 && ledByOther != (id != node.id())) {
+        if (id != 0 && ledByOther != (id != local.member())) {
           ledByOther = !ledByOther;
           if (!placed) {
             follow(map);
@@ -139,7 +141,7 @@ public final class HostedKeyspaces implements MetricSource {
           .split()
           .observe(() -> {
             if (filling) {
-              node.inspect(() -> map, Reply.from(HostedKeyspaces.this::follow, _ -> {}));
+              local.loop().inspect(() -> map, Reply.from(HostedKeyspaces.this::follow, _ -> {}));
             }
           });
       shard.observeMemberType(type -> {
@@ -151,11 +153,13 @@ public final class HostedKeyspaces implements MetricSource {
     }
   }
 
-  public HostedKeyspaces(Node node) {
-    this.node = node;
-    node.observeShardMap(this::follow);
-    node.defaultShard().observeMemberType(type -> witness = type == MemberType.WITNESS);
-    node.defaultShard().access().observe(this::followUsers);
+  public HostedKeyspaces(LocalShards local, KeyspaceChanges changes, ConsistentCuts cuts) {
+    this.local = local;
+    this.changes = changes;
+    this.cuts = cuts;
+    local.observeMap(this::follow);
+    local.defaultShard().observeMemberType(type -> witness = type == MemberType.WITNESS);
+    local.defaultShard().access().observe(this::followUsers);
   }
 
   /// Tells `observer` each keyspace and shard whose clients may have lost their access: after a
@@ -247,8 +251,8 @@ public final class HostedKeyspaces implements MetricSource {
       var choice =
           known != null && known.shard() == shard.id()
               ? known
-              : new ReplicaChoice(shard.id(), node.id());
-      var site = sites.of(node.id());
+              : new ReplicaChoice(shard.id(), local.member());
+      var site = sites.of(local.member());
       choice.place(
           shard.placement(),
           site.isEmpty()
@@ -261,7 +265,7 @@ public final class HostedKeyspaces implements MetricSource {
     private void add(
         String name, ShardDescriptor shard, Function<HostedShard, KeyspaceLocation> here) {
       var choice = place(name, shard);
-      var hosted = node.hosted(shard.id());
+      var hosted = local.find(shard.id());
       if (hosted != null) {
         var known = HostedKeyspaces.this.replicas.get(name);
         var replica =
@@ -273,7 +277,7 @@ public final class HostedKeyspaces implements MetricSource {
                         name, shard.keyspace(), afterDrop ? Instant.now() : Instant.MIN),
                     choice);
         replicas.put(name, replica);
-        replica.placed = shard.placement().contains(node.id());
+        replica.placed = shard.placement().contains(local.member());
         replica.filling = shard.parent() != 0 && !hosted.stateMachine().tables().split().isFilled();
         // A replica without a vote may lack all data. A follower outside the placement may be
         // removed at any time, which would fail its open calls. A leader first transfers its
@@ -287,11 +291,12 @@ public final class HostedKeyspaces implements MetricSource {
         }
         places.put(
             name, others.isEmpty() ? here.apply(hosted) : new KeyspaceLocation.Elsewhere(others));
-      } else if (shard.placement().contains(node.id())) {
+      } else if (shard.placement().contains(local.member())) {
         opening.add(name);
       } else {
         places.put(
-            name, new KeyspaceLocation.Elsewhere(sites.nearestFirst(shard.placement(), node.id())));
+            name,
+            new KeyspaceLocation.Elsewhere(sites.nearestFirst(shard.placement(), local.member())));
       }
     }
   }
@@ -357,26 +362,25 @@ public final class HostedKeyspaces implements MetricSource {
       refused.accept(new ConcordException(ErrorCode.NOT_SUPPORTED_FOR_WITNESS));
       return;
     }
-    node.keyspaces()
-        .map(
-            Reply.from(
-                map -> {
-                  var refusal = refusal(map, ShardName.parse(name));
-                  if (refusal == ErrorCode.KEYSPACE_NOT_FOUND) {
-                    refused.accept(notFound());
-                  } else if (refusal != null) {
-                    refused.accept(new ConcordException(refusal));
-                  } else {
-                    whenServed(map, name, known);
-                  }
-                },
-                refused));
+    changes.map(
+        Reply.from(
+            map -> {
+              var refusal = refusal(map, ShardName.parse(name));
+              if (refusal == ErrorCode.KEYSPACE_NOT_FOUND) {
+                refused.accept(notFound());
+              } else if (refusal != null) {
+                refused.accept(new ConcordException(refusal));
+              } else {
+                whenServed(map, name, known);
+              }
+            },
+            refused));
   }
 
   /// A waiting or fenced cluster does not know the keyspaces of the primary, so it sends the client
   /// there. On the loop.
   private ConcordException notFound() {
-    var state = node.defaultShard().stateMachine();
+    var state = local.defaultShard().stateMachine();
     var role = state.copies().pair().role();
     var elsewhere =
         role == PairRole.ALONE || role == PairRole.FENCED ? state.clusterRefusal() : null;
@@ -404,15 +408,19 @@ public final class HostedKeyspaces implements MetricSource {
     return map;
   }
 
-  /// The shard map by which the node routes commits. It can be ahead of [#map]. Call it on the
-  /// loop.
-  public ShardMap appliedMap() {
-    return node.defaultShard().stateMachine().shardMap();
+  /// The replicas of these keyspaces on this member.
+  public LocalShards local() {
+    return local;
+  }
+
+  /// Changes these keyspaces, and reads their latest shard map.
+  public KeyspaceChanges changes() {
+    return changes;
   }
 
   /// The source of consistent cuts of these keyspaces.
   public ConsistentCuts cuts() {
-    return node.cuts();
+    return cuts;
   }
 
   /// Returns null if this node knows no keyspace or shard of this name.
@@ -447,16 +455,10 @@ public final class HostedKeyspaces implements MetricSource {
     if (keyspace == null) {
       return null;
     } else if (keyspace.isSharded()) {
-      return node.defaultShard().access().rightsIn(name);
+      return local.defaultShard().access().rightsIn(name);
     }
-    var shard =
-        map.shardsOf(keyspace.id()).stream().findFirst().map(only -> node.hosted(only.id()));
+    var shard = map.shardsOf(keyspace.id()).stream().findFirst().map(only -> local.find(only.id()));
     return shard.map(hosted -> hosted.access().rightsIn(AuthRole.OWN_KEYSPACE)).orElse(null);
-  }
-
-  /// As [Node#inspect].
-  public <T> void inspect(Supplier<T> read, Reply<T> reply) {
-    node.inspect(read, reply);
   }
 
   /// Returns null if this node knows no keyspace of this name, or if it is being dropped.

@@ -1,8 +1,9 @@
 package io.concordkv.edge.metrics;
 
-import io.concordkv.node.Node;
+import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.admission.KeyspaceCounts;
 import io.concordkv.node.admission.KeyspaceCounts.Count;
+import io.concordkv.node.cluster.ShardMap;
 
 /// The calls, bytes and waiting times of each keyspace. The node bounds the number of keyspaces.
 final class AdmissionMetrics {
@@ -14,9 +15,9 @@ final class AdmissionMetrics {
   private AdmissionMetrics() {}
 
   /// On the loop of the node.
-  static void collect(Node node, MetricSamples out) {
-    var map = node.defaultShard().stateMachine().shardMap();
-    node.admission()
+  static void collect(FairAdmission admission, ShardMap map, MetricSamples out) {
+
+    admission
         .counts()
         .forEach((id, counts) -> {
           var keyspace = map.keyspace(id);
@@ -24,7 +25,7 @@ final class AdmissionMetrics {
             collect(keyspace.name(), counts, out);
           }
         });
-    var others = node.admission().otherCounts();
+    var others = admission.otherCounts();
     if (others.get(Count.READS) + others.get(Count.WRITES) > 0) {
       collect(OTHERS, others, out);
     }

@@ -3,8 +3,9 @@ package io.concordkv.edge.metrics;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.limits.MemoryShare;
 import java.util.List;
@@ -53,13 +54,13 @@ final class KeyspaceMetrics {
   }
 
   /// Reads the replicas. Call it on the loop of the node.
-  KeyspaceMetrics(Node node) {
-    shares = node.memoryShares();
-    of(KeyspaceDescriptor.DEFAULT.name()).add(node.defaultShard());
-    var map = node.defaultShard().stateMachine().shardMap();
+  KeyspaceMetrics(LocalShards local) {
+    shares = local.memoryShares();
+    of(KeyspaceDescriptor.DEFAULT.name()).add(local.defaultShard());
+    var map = local.map();
     for (var shard : map.shards()) {
       var keyspace = map.keyspace(shard.keyspace());
-      var hosted = shard.id() == Node.GROUP ? null : node.hosted(shard.id());
+      var hosted = shard.id() == ShardMap.DEFAULT_SHARD ? null : local.find(shard.id());
       if (keyspace != null && hosted != null) {
         of(keyspace.name()).add(hosted);
       }

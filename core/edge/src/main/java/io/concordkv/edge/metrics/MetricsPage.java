@@ -116,9 +116,9 @@ public final class MetricsPage {
         "Replicas whose shard is idle and sends no heartbeats.",
         node.hosted().stream().filter(HostedShard::isIdle).count());
     idempotency(out);
-    new BackupMetrics(BackupMessages.status(node)).collect(out);
-    AdmissionMetrics.collect(node, out);
-    var replicas = new KeyspaceMetrics(node);
+    new BackupMetrics(BackupMessages.status(node.shards(), node.backups())).collect(out);
+    AdmissionMetrics.collect(node.admission(), node.shards().map(), out);
+    var replicas = new KeyspaceMetrics(node.shards());
     var members = node.defaultShard().stateMachine().members().stream().map(Member::id).toList();
     long quotaBytes = node.defaultShard().quotaBytes();
     return () -> {
@@ -158,7 +158,7 @@ public final class MetricsPage {
     out.gauge(
         "concordkv_disk_reserve_bytes",
         "The free space below which large keyspaces cannot grow.",
-        node.diskReserveBytes());
+        node.shards().diskReserveBytes());
   }
 
   private boolean isLeaderless(String keyspace, NodeStatus ofDefault) {

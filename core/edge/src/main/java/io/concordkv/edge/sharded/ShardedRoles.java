@@ -8,10 +8,11 @@ import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.edge.spec.EtcdMethods;
 import io.concordkv.edge.wire.AnswerHeaders;
 import io.concordkv.edge.wire.RoleMessages;
-import io.concordkv.node.Node;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.proto.etcdserverpb.AuthRoleGetRequest;
 import io.concordkv.proto.etcdserverpb.AuthRoleGetResponse;
 import io.concordkv.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
@@ -24,11 +25,13 @@ import java.util.List;
 /// Grants, revokes and lists the permissions of roles in a sharded keyspace. These are the calls of
 /// etcd; the selected keyspace tells where the keys are. The default keyspace stores the roles.
 public final class ShardedRoles {
-  private final Node node;
+  private final HostedShard defaultShard;
+  private final KeyspaceChanges changes;
   private final String keyspace;
 
-  public ShardedRoles(Node node, String keyspace) {
-    this.node = node;
+  public ShardedRoles(HostedShard defaultShard, KeyspaceChanges changes, String keyspace) {
+    this.defaultShard = defaultShard;
+    this.changes = changes;
     this.keyspace = keyspace;
   }
 
@@ -44,7 +47,7 @@ public final class ShardedRoles {
   }
 
   private void list(AuthRoleGetRequest request, UnaryCall<AuthRoleGetResponse> call) {
-    node.defaultShard()
+    defaultShard
         .accounts()
         .role(request.getRole(), call.reply(answer -> RoleMessages.role(answer, keyspace)));
   }
@@ -70,19 +73,19 @@ public final class ShardedRoles {
   }
 
   private void change(AuthChange change, Reply<Header> reply) {
-    var users = node.defaultShard();
+
     Runnable submit =
         () -> {
           // A drop revokes all permissions, and none may follow.
-          var known = users.stateMachine().shardMap().keyspace(keyspace);
+          var known = defaultShard.stateMachine().shardMap().keyspace(keyspace);
           if (known == null || known.closing()) {
             reply.failed(new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND));
           } else {
-            users.accounts().change(change, reply);
+            defaultShard.accounts().change(change, reply);
           }
         };
-    users
+    defaultShard
         .access()
-        .requireLatestRoot(reply, () -> node.keyspaces().whenGrowthEnabled(submit, reply::failed));
+        .requireLatestRoot(reply, () -> changes.whenGrowthEnabled(submit, reply::failed));
   }
 }

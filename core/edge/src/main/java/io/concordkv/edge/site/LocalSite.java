@@ -2,7 +2,7 @@ package io.concordkv.edge.site;
 
 import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.metrics.MetricSamples;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.ReplicaLoad;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
@@ -20,7 +20,7 @@ public final class LocalSite implements ServerInterceptor, ServerFeature {
   private static final Metadata.Key<byte[]> HEADER =
       Metadata.Key.of("concord-datacenter-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
-  private final Node node;
+  private final LocalShards shards;
 
   /// The latest shard map.
   private volatile ShardMap map = ShardMap.EMPTY;
@@ -31,11 +31,11 @@ public final class LocalSite implements ServerInterceptor, ServerFeature {
   /// The number of shards whose latest writes are in one datacenter only, at the last tick.
   private volatile long exposedShards;
 
-  public LocalSite(Node node) {
-    this.node = node;
-    node.observeShardMap(next -> {
+  public LocalSite(LocalShards shards) {
+    this.shards = shards;
+    shards.observeMap(next -> {
       map = next;
-      name = next.sites().of(node.id());
+      name = next.sites().of(shards.member());
     });
   }
 
@@ -64,12 +64,14 @@ public final class LocalSite implements ServerInterceptor, ServerFeature {
   @Override
   public void tick() {
     if (!name.isEmpty() || exposedShards > 0) {
-      node.inspect(
-          () ->
-              node.hosted().stream()
-                  .filter(shard -> ReplicaLoad.isExposed(shard, map.sites()))
-                  .count(),
-          Reply.from(count -> exposedShards = count, _ -> {}));
+      shards
+          .loop()
+          .inspect(
+              () ->
+                  shards.all().stream()
+                      .filter(shard -> ReplicaLoad.isExposed(shard, map.sites()))
+                      .count(),
+              Reply.from(count -> exposedShards = count, _ -> {}));
     }
   }
 

@@ -8,10 +8,12 @@ import io.concordkv.edge.clients.ClientConnections;
 import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.metrics.MetricSamples;
 import io.concordkv.edge.wire.ErrorStatuses;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.requests.NodeLoop;
+import io.concordkv.node.standby.Standby;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -57,7 +59,8 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
 
   private static final Logger LOG = LoggerFactory.getLogger(PrimaryGate.class);
 
-  private final Node node;
+  private final NodeLoop loop;
+  private final Standby standby;
   private final PairMonitor monitor;
   private final ClientConnections connections;
 
@@ -73,13 +76,14 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
   /// Why this new cluster serves nobody; empty: it serves.
   private volatile String waiting = "";
 
-  public PrimaryGate(Node node, ClientConnections connections) {
-    this.node = node;
+  public PrimaryGate(LocalShards shards, Standby standby, ClientConnections connections) {
+    loop = shards.loop();
+    this.standby = standby;
     this.connections = connections;
-    monitor = new PairMonitor(node.standby());
-    node.defaultShard().observeMemberType(type -> witness = type == MemberType.WITNESS);
-    node.standby().observeWaiting(this::hold);
-    node.standby().observeRole(this::follow);
+    monitor = new PairMonitor(standby);
+    shards.defaultShard().observeMemberType(type -> witness = type == MemberType.WITNESS);
+    standby.observeWaiting(this::hold);
+    standby.observeRole(this::follow);
   }
 
   private void hold(String reason) {
@@ -197,7 +201,7 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
   /// Samples the state of the replication between the clusters. Call it about once a second.
   @Override
   public void tick() {
-    node.inspect(node.standby()::recentStatus, Reply.from(monitor::sample, _ -> {}));
+    loop.inspect(standby::recentStatus, Reply.from(monitor::sample, _ -> {}));
   }
 
   @Override

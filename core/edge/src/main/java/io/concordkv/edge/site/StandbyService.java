@@ -38,11 +38,6 @@ public final class StandbyService implements ServerFeature {
   private final Standby standby;
   private final BiConsumer<UnaryCall<?>, Runnable> tenants;
 
-  /// Ignores the authentication of tenants.
-  public StandbyService(Standby standby) {
-    this(standby, (_, next) -> next.run());
-  }
-
   /// @param tenants runs a task if the caller may read and replace all keyspaces
   public StandbyService(Standby standby, BiConsumer<UnaryCall<?>, Runnable> tenants) {
     this.standby = standby;
@@ -127,13 +122,13 @@ public final class StandbyService implements ServerFeature {
     standby.detach(consents, status(call));
   }
 
-  /// As [Standby#recentStatus]. On the loop.
-  public Optional<PairStatus> recentStatus() {
-    return standby.recentStatus().map(this::message);
+  /// The result of [Standby#recentStatus] as a message. On the loop.
+  public static Optional<PairStatus> recentStatus(Standby standby) {
+    return standby.recentStatus().map(status -> message(standby, status));
   }
 
   private Reply<StandbyStatus> status(UnaryCall<PairStatus> call) {
-    return reply(call, this::message);
+    return reply(call, status -> message(standby, status));
   }
 
   /// Keeps the whole text of an error, which tells why the other cluster is unreachable.
@@ -143,7 +138,7 @@ public final class StandbyService implements ServerFeature {
         error -> call.fail(ErrorStatuses.of(error).withDescription(error.getMessage())));
   }
 
-  private PairStatus message(StandbyStatus status) {
+  private static PairStatus message(Standby standby, StandbyStatus status) {
     var message =
         PairStatus.newBuilder()
             .setRole(

@@ -26,7 +26,7 @@ record CommitHost(HostedKeyspaces keyspaces, KeyspaceCalls calls) implements Exp
 
   @Override
   public ShardMap map() {
-    return keyspaces.appliedMap();
+    return keyspaces.local().map();
   }
 
   @Override

@@ -44,11 +44,14 @@ public record DenialDetails(HostedKeyspaces keyspaces, Map<String, Principal> us
       var explained = new CompletableFuture<Status>();
       Runnable inspect =
           () ->
-              keyspaces.inspect(
-                  () ->
-                      new DenialDetails(keyspaces, Map.of(keyspace, call.principal()))
-                          .addTo(denial, named),
-                  Reply.from(explained::complete, _ -> explained.complete(denial)));
+              keyspaces
+                  .local()
+                  .loop()
+                  .inspect(
+                      () ->
+                          new DenialDetails(keyspaces, Map.of(keyspace, call.principal()))
+                              .addTo(denial, named),
+                      Reply.from(explained::complete, _ -> explained.complete(denial)));
       if (sharedUsers == null) {
         inspect.run();
       } else {

@@ -213,9 +213,12 @@ public final class StoreGateway {
         needed.stream().map(NeededPermission::keyspace).distinct().toList(),
         request.separate(_ -> explained.complete(failure)),
         users ->
-            keyspaces.inspect(
-                () -> new DenialDetails(keyspaces, users).addTo(failure, needed),
-                Reply.from(explained::complete, _ -> explained.complete(failure))));
+            keyspaces
+                .local()
+                .loop()
+                .inspect(
+                    () -> new DenialDetails(keyspaces, users).addTo(failure, needed),
+                    Reply.from(explained::complete, _ -> explained.complete(failure))));
     return explained.completeOnTimeout(failure, EXPLAIN_MILLIS, TimeUnit.MILLISECONDS);
   }
 

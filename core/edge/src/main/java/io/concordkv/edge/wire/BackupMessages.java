@@ -4,7 +4,8 @@ import com.google.protobuf.ByteString;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.schedule.TargetState;
 import io.concordkv.base.ByteWriter;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
+import io.concordkv.node.control.BackupSchedules;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.DestinationState;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -21,21 +22,21 @@ public final class BackupMessages {
   private BackupMessages() {}
 
   /// The state that this member has applied. On the loop.
-  public static BackupStatusResponse status(Node node) {
-    var backups = node.backups();
+  public static BackupStatusResponse status(LocalShards shards, BackupSchedules backups) {
+
     var table = backups.table();
     long now = backups.nowMillis();
     var status =
         BackupStatusResponse.newBuilder()
-            .setClusterId(node.cluster())
+            .setClusterId(shards.cluster())
             .setTimeMillis(now)
             .addAllTargets(backups.targets())
-            .setRestore(restore(node.defaultShard().stateMachine().copies()))
+            .setRestore(restore(shards.defaultShard().stateMachine().copies()))
             .setPrimaryLacksSchedule(backups.primaryLacksSchedule())
             .setPaused(!backups.isPrimary())
             .setEncryptedAtRest(backups.encryptsAtRest())
             .setFormatInUse(
-                node.defaultShard().stateMachine().tables().contentFeature().level()
+                shards.defaultShard().stateMachine().tables().contentFeature().level()
                     >= ClusterFeature.JOURNALS.level());
     for (var schedule : table.schedules().values()) {
       var state = table.state(schedule.name());

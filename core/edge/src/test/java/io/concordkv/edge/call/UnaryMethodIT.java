@@ -215,6 +215,7 @@ final class UnaryMethodIT {
                 rule,
                 new MemberTypeRule(observer -> observer.accept(MemberType.VOTER)),
                 new PermissionRule(_ -> {}, (_, _, next) -> next.run()),
+                null,
                 memory(),
                 new SlowCalls(SlowCallRules.DEFAULT, CallObserver.NONE, CallTracer.OFF),
                 LIMIT)

@@ -37,11 +37,15 @@ final class HostedKeyspacesTest {
         env, NodeConfig.DEFAULT, bootstrap, (self, _, _) -> network.open(self, env.loop()));
   }
 
+  private static HostedKeyspaces keyspacesOf(Node node) {
+    return new HostedKeyspaces(node.shards(), node.keyspaces(), node.cuts());
+  }
+
   @Test
   void a_call_that_meets_the_opening_of_a_new_replica_does_not_wait_for_its_admission() {
     var first = start("a");
     var second = start("b");
-    var keyspaces = new HostedKeyspaces(second);
+    var keyspaces = keyspacesOf(second);
     simulation.runFor(Duration.ofSeconds(10));
     first
         .keyspaces()
@@ -84,7 +88,7 @@ final class HostedKeyspacesTest {
     var nodes = List.of(start("a"), start("b"));
     var leaving = nodes.get(firstLeaves ? 0 : 1);
     var staying = nodes.get(firstLeaves ? 1 : 0);
-    var keyspaces = new HostedKeyspaces(leaving);
+    var keyspaces = keyspacesOf(leaving);
     simulation.runFor(Duration.ofSeconds(10));
     change(
         staying,
@@ -115,8 +119,8 @@ final class HostedKeyspacesTest {
   void a_sole_replica_serves_the_calls_of_its_successor_and_a_drop_ends_the_choice() {
     var first = start("a");
     var second = start("b");
-    var leaving = new HostedKeyspaces(first);
-    var arriving = new HostedKeyspaces(second);
+    var leaving = keyspacesOf(first);
+    var arriving = keyspacesOf(second);
     simulation.runFor(Duration.ofSeconds(10));
     change(
         first,

@@ -39,7 +39,7 @@ public final class MemberAdmission {
     this.node = node;
     this.peerUrls = peerUrls;
     state = node.defaultShard().stateMachine();
-    var identity = MemberIdentity.read(node.files());
+    var identity = MemberIdentity.read(node.env().files());
     founders = identity.founder() ? identity.first() : List.of();
   }
 

@@ -75,7 +75,7 @@ public final class ReplicaCatchUp {
   }
 
   private void sweep() {
-    node.inspect(this::advance, Reply.from(this::advanced, _ -> stopped = true));
+    node.loop().inspect(this::advance, Reply.from(this::advanced, _ -> stopped = true));
   }
 
   private void advanced(boolean done) {

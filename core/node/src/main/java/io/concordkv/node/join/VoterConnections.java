@@ -42,9 +42,10 @@ final class VoterConnections {
 
   private void survey() {
     // A stopped node rejects the inspection, which ends the retries.
-    node.inspect(
-        node::placement,
-        Reply.from(placement -> placement.unreachedVoters(this::surveyed), _ -> {}));
+    node.loop()
+        .inspect(
+            node::placement,
+            Reply.from(placement -> placement.unreachedVoters(this::surveyed), _ -> {}));
   }
 
   private void surveyed(List<Member> unreached) {

@@ -259,7 +259,7 @@ final class JoinTest {
     found();
     world.add("n3").start();
     world.run(WHILE);
-    var identity = MemberIdentity.read(node(3).files());
+    var identity = MemberIdentity.read(node(3).env().files());
     var copy = new ReturningMember(identity, List.of("http://copy:2380"), world.joinUrls);
     Runnable round =
         () ->
@@ -300,13 +300,13 @@ final class JoinTest {
   void a_member_that_has_stored_its_removal_moves_its_data_aside_without_the_cluster() {
     found();
     world.rejoins = true;
-    var removed = MemberIdentity.read(node(2).files());
+    var removed = MemberIdentity.read(node(2).env().files());
     remove(at(2));
     assertThat(at(2).idles).isTrue();
     // A member seldom gets the entry of its own release, so it takes the state of another one.
     node(1).env().loop().post(node(1).defaultShard().stateMachine()::flushAlone);
     world.run(WHILE);
-    removed.write(node(1).files());
+    removed.write(node(1).env().files());
     at(1).kill();
     at(1).cut = true;
     at(1).start();

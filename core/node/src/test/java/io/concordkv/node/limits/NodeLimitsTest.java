@@ -217,7 +217,7 @@ final class NodeLimitsTest {
 
     assertThat(firstRefusal(i -> put(large, mediumKey(i), 1)).code())
         .isEqualTo(ErrorCode.MEMORY_LIMIT);
-    assertThat(node("n0").memoryShares())
+    assertThat(node("n0").shards().memoryShares())
         .filteredOn(share -> share.usedRatio() > 0.8)
         .extracting(MemoryShare::keyspace)
         .containsExactly("large");
@@ -259,7 +259,7 @@ final class NodeLimitsTest {
     assertThat(refusal)
         .hasMessageContaining("limit for keys, leases, users and replicas")
         .hasMessageContaining("compact the history");
-    assertThat(full.memoryShares())
+    assertThat(full.shards().memoryShares())
         .filteredOn(share -> share.usedRatio() > 0.8)
         .extracting(MemoryShare::keyspace)
         .containsExactly("default");

@@ -96,6 +96,6 @@ final class SnapshotIntentsTest {
     assertFails(directory(shard, false), "concord backup save");
 
     assertThat(directory(shard, true)).isInstanceOf(NodeSnapshots.Saved.class);
-    assertThat(NodeSnapshots.isComplete(member.node().files(), "snapshots/s")).isTrue();
+    assertThat(NodeSnapshots.isComplete(member.node().env().files(), "snapshots/s")).isTrue();
   }
 }

@@ -1,8 +1,9 @@
 package io.concordkv.index.service;
 
 import io.concordkv.base.budget.FileUse;
+import io.concordkv.base.env.Env;
 import io.concordkv.index.IndexFiles;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
@@ -20,22 +21,24 @@ final class IndexResources {
   /// Limits the pages of pairs in memory while indexes are built.
   final Semaphore pages = new Semaphore(IndexThreads.COUNT, true);
 
-  private final Node node;
+  private final LocalShards shards;
 
   private volatile long diskReserveBytes;
 
-  IndexResources(Node node) {
-    this.node = node;
-    memory = new IndexMemory(node.memory());
+  IndexResources(Env env, LocalShards shards) {
+    this.shards = shards;
+    memory = new IndexMemory(env.memory());
 
     files =
         new IndexFiles(
-            node.files(), node.fileBudget().limit(FileUse.STORE) / 8, this::diskReserveBytes);
+            env.files(), env.fileBudget().limit(FileUse.STORE) / 8, this::diskReserveBytes);
   }
 
   /// The last known value; it asks for a newer one.
   private long diskReserveBytes() {
-    node.inspect(node::diskReserveBytes, Reply.from(bytes -> diskReserveBytes = bytes, _ -> {}));
+    shards
+        .loop()
+        .inspect(shards::diskReserveBytes, Reply.from(bytes -> diskReserveBytes = bytes, _ -> {}));
     return diskReserveBytes + DISK_MARGIN_BYTES;
   }
 

@@ -3,6 +3,7 @@ package io.concordkv.index.service;
 import com.google.protobuf.Message;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.edge.auth.CallPermission;
 import io.concordkv.edge.call.ServiceBuilder;
@@ -23,7 +24,6 @@ import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.spec.MethodTrait;
 import io.concordkv.index.IndexSchema;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
 import io.concordkv.node.access.ReadableKeys;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
@@ -79,7 +79,7 @@ public final class IndexService implements ServerFeature {
   /// Limit of the running calls of a keyspace or shard.
   private static final int MAX_CALLS = 128;
 
-  private final Node node;
+  private final MemoryBudget memory;
   private final LocalIndexes indexes;
   private final HostedKeyspaces keyspaces;
   private final KeyspaceMethods methods;
@@ -88,13 +88,13 @@ public final class IndexService implements ServerFeature {
 
   /// @param proxy passes a query to another replica
   public IndexService(
-      Node node,
+      MemoryBudget memory,
       LocalIndexes indexes,
       HostedKeyspaces keyspaces,
       KeyspaceMethods methods,
       KnownMembers members,
       RequestProxy proxy) {
-    this.node = node;
+    this.memory = memory;
     this.indexes = indexes;
     this.keyspaces = keyspaces;
     this.methods = methods;
@@ -159,13 +159,13 @@ public final class IndexService implements ServerFeature {
   }
 
   private ReadableKeys sharedUsers(String keyspace) {
-    return new ReadableKeys(node.defaultShard().access(), keyspace);
+    return new ReadableKeys(keyspaces.local().defaultShard().access(), keyspace);
   }
 
   private List<LocalMethods> others(ServerServiceDefinition service, String name, long shard) {
     var placed = keyspaces.map().shard(shard);
     return members.all().stream()
-        .filter(member -> member.id() != node.id() && !member.witness())
+        .filter(member -> member.id() != keyspaces.local().member() && !member.witness())
         .filter(member ->
             shard == ShardMap.DEFAULT_SHARD
                 || (placed != null && placed.placement().contains(member.id())))
@@ -232,7 +232,7 @@ public final class IndexService implements ServerFeature {
                 client,
                 keyspace,
                 new ShardedCalls(methods, keyspace),
-                node.memory().account(MemoryUse.QUERIES, keyspace),
+                memory.account(MemoryUse.QUERIES, keyspace),
                 rights,
                 turns);
         if (!room.tryAcquire()) {
@@ -278,11 +278,16 @@ public final class IndexService implements ServerFeature {
         var _ =
             call.answers()
                 .<Boolean>await(reply ->
-                    node.defaultShard().access().requireLatestRoot(reply, () -> reply.done(true)));
+                    keyspaces
+                        .local()
+                        .defaultShard()
+                        .access()
+                        .requireLatestRoot(reply, () -> reply.done(true)));
       }
       var _ =
           call.answers()
-              .<ShardMap>await(reply -> node.keyspaces().change(map -> edit.apply(in(map)), reply));
+              .<ShardMap>await(
+                  reply -> keyspaces.changes().change(map -> edit.apply(in(map)), reply));
       return answer;
     }
 
@@ -309,7 +314,7 @@ public final class IndexService implements ServerFeature {
     }
 
     private IndexDeclarations current(QueryCall call, boolean serializable) {
-      return in(serializable ? keyspaces.map() : call.answers().await(node.keyspaces()::map));
+      return in(serializable ? keyspaces.map() : call.answers().await(keyspaces.changes()::map));
     }
 
     private KeyspaceQuery open(IndexQuery query, QueryCall call) {

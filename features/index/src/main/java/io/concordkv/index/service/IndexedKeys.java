@@ -7,13 +7,13 @@ import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.RequestStep;
+import io.concordkv.node.requests.NodeLoop;
 import io.concordkv.proto.v1.IndexDeclaration;
 
 /// The keys of an index in one replica. The methods block, and throw the errors of the node.
-record IndexedKeys(Node node, int keyspace, HostedShard replica, Span span) {
+record IndexedKeys(NodeLoop loop, int keyspace, HostedShard replica, Span span) {
   private static final int PAGE_KEYS = 2048;
   private static final int PAGE_BYTES = 1 << 20;
 
@@ -42,7 +42,7 @@ record IndexedKeys(Node node, int keyspace, HostedShard replica, Span span) {
 
   /// The next pairs of the local state.
   Result.Ranged page(NodeAnswers answers, Bytes from) {
-    var query = answers.<RangeQuery>await(reply -> node.inspect(() -> fittingPage(from), reply));
+    var query = answers.<RangeQuery>await(reply -> loop.inspect(() -> fittingPage(from), reply));
     return answers.<Answer<Result.Ranged>>await(reply -> replica.range(query, true, reply)).value();
   }
 

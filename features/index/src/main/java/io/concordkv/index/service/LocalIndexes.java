@@ -1,14 +1,16 @@
 package io.concordkv.index.service;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.edge.metrics.MetricSamples;
 import io.concordkv.edge.metrics.MetricSource;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.proto.v1.IndexDeclaration;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,7 +28,9 @@ public final class LocalIndexes implements MetricSource {
   private static final String ROOT = "indexes";
   private static final int STOP_SECONDS = 2;
 
-  private final Node node;
+  private final Env env;
+  private final LocalShards shards;
+  private final KeyspaceChanges keyspaces;
 
   /// By directory. `this` guards changes, and the next fields.
   private final Map<String, IndexFollower> followers = new ConcurrentHashMap<>();
@@ -35,25 +39,27 @@ public final class LocalIndexes implements MetricSource {
   private volatile @Nullable IndexResources shared;
   private boolean stopped;
 
-  public LocalIndexes(Node node) {
-    this.node = node;
+  public LocalIndexes(Env env, LocalShards shards, KeyspaceChanges keyspaces) {
+    this.env = env;
+    this.shards = shards;
+    this.keyspaces = keyspaces;
   }
 
   /// Begins to follow the shard map. Blocks.
   public void start() {
     var stored = stored();
-    node.observeShardMap(this::follow);
+    shards.observeMap(this::follow);
     if (!stored.isEmpty()) {
       // The local map may be older than the files.
-      node.defaultShard()
-          .whenReady(
-              () -> node.keyspaces().map(Reply.from(map -> discardOthers(map, stored), _ -> {})));
+      shards
+          .defaultShard()
+          .whenReady(() -> keyspaces.map(Reply.from(map -> discardOthers(map, stored), _ -> {})));
     }
   }
 
   private List<String> stored() {
     try {
-      return node.files().exists(ROOT) ? node.files().list(ROOT) : List.of();
+      return env.files().exists(ROOT) ? env.files().list(ROOT) : List.of();
     } catch (FileException _) {
       // The indexers report the failure, and the store runs without indexes.
       return List.of();
@@ -75,7 +81,7 @@ public final class LocalIndexes implements MetricSource {
 
   synchronized IndexResources shared() {
     if (shared == null) {
-      shared = new IndexResources(node);
+      shared = new IndexResources(env, shards);
     }
     return shared;
   }
@@ -87,7 +93,7 @@ public final class LocalIndexes implements MetricSource {
     var unwanted = new HashSet<>(followers.keySet());
     for (var declared : map.declarations().all(Declaration.Kind.INDEX)) {
       for (var shard : map.shardsOf(declared.keyspace())) {
-        var replica = node.hosted(shard.id());
+        var replica = shards.find(shard.id());
         if (replica != null && !isWitness(replica)) {
           unwanted.remove(directory(shard.id(), declared.id()));
           follow(declared, replica);
@@ -108,7 +114,8 @@ public final class LocalIndexes implements MetricSource {
       var follower =
           new IndexFollower(
               index,
-              new IndexedKeys(node, declared.keyspace(), replica, IndexedKeys.spanOf(index)),
+              new IndexedKeys(
+                  shards.loop(), declared.keyspace(), replica, IndexedKeys.spanOf(index)),
               shared(),
               directory);
       followers.put(directory, follower);
@@ -117,7 +124,7 @@ public final class LocalIndexes implements MetricSource {
   }
 
   private boolean isWitness(HostedShard replica) {
-    var self = replica.stateMachine().member(node.id());
+    var self = replica.stateMachine().member(shards.member());
     return self != null && self.witness();
   }
 
@@ -135,7 +142,7 @@ public final class LocalIndexes implements MetricSource {
     for (var declared : map.declarations().all(Declaration.Kind.INDEX)) {
       map.shardsOf(declared.keyspace()).stream()
           .filter(shard ->
-              shard.id() == ShardMap.DEFAULT_SHARD || shard.placement().contains(node.id()))
+              shard.id() == ShardMap.DEFAULT_SHARD || shard.placement().contains(shards.member()))
           .forEach(shard -> kept.add(directory(shard.id(), declared.id())));
     }
     var files = shared().files;

@@ -11,7 +11,7 @@ import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.inspection.InspectedKeyspace;
 import io.concordkv.inspection.InspectionCalls;
 import io.concordkv.inspection.MemberSurvey;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.proto.v1.CancelWatchRequest;
 import io.concordkv.proto.v1.CancelWatchResponse;
 import io.concordkv.proto.v1.InspectionGrpc;
@@ -39,13 +39,14 @@ public final class WatcherCalls implements InspectionCalls {
       Status.NOT_FOUND.withDescription(
           "concordkv: the watch has ended, or it belongs to another keyspace");
 
-  private final Node node;
+  private final LocalShards shards;
   private final MemberSurvey survey;
   private final KnownMembers members;
   private final OpenWatches open;
 
-  public WatcherCalls(Node node, MemberSurvey survey, KnownMembers members, OpenWatches open) {
-    this.node = node;
+  public WatcherCalls(
+      LocalShards shards, MemberSurvey survey, KnownMembers members, OpenWatches open) {
+    this.shards = shards;
     this.survey = survey;
     this.members = members;
     this.open = open;
@@ -75,7 +76,7 @@ public final class WatcherCalls implements InspectionCalls {
           var memory = keyspace.memory().answers().open();
           call.whenSent(memory::close);
           var list = new WatcherList(whole);
-          var walk = new WatcherWalk(open, keyspace, node.id(), members, list, memory);
+          var walk = new WatcherWalk(open, keyspace, shards.member(), members, list, memory);
           walk(walk, call, () -> reply.done(list.answer().build()));
         },
         all -> {
@@ -88,7 +89,7 @@ public final class WatcherCalls implements InspectionCalls {
   /// `finish` runs on a virtual thread, because it sorts all groups.
   private void walk(WatcherWalk walk, UnaryCall<?> call, Runnable finish) {
     call.attemptOnLoop(
-        node,
+        shards.loop(),
         () -> {
           if (walk.step()) {
             call.attemptAside(finish);
@@ -112,7 +113,7 @@ public final class WatcherCalls implements InspectionCalls {
         call,
         reply ->
             call.attemptOnLoop(
-                node,
+                shards.loop(),
                 () -> {
                   var stream = open.find(id[1]);
                   if (stream != null

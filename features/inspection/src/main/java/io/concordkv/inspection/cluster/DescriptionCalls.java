@@ -55,7 +55,7 @@ public final class DescriptionCalls implements InspectionCalls {
   }
 
   private void withCluster(UnaryCall<?> call, Consumer<KnownCluster> next) {
-    call.attemptOnLoop(node, () -> next.accept(KnownCluster.of(node)));
+    call.attemptOnLoop(node.loop(), () -> next.accept(KnownCluster.of(node.shards())));
   }
 
   private void describe(
@@ -76,9 +76,9 @@ public final class DescriptionCalls implements InspectionCalls {
       InspectedKeyspace keyspace,
       DiagnoseRequest request,
       UnaryCall<DiagnoseResponse> call) {
-    var backups = BackupMessages.status(node);
+    var backups = BackupMessages.status(node.shards(), node.backups());
     var own = DescribeResponse.newBuilder().setRollbackFormat(node.upgrade().rollbackFormat());
-    new StandbyService(node.standby()).recentStatus().ifPresent(own::setPair);
+    StandbyService.recentStatus(node.standby()).ifPresent(own::setPair);
     survey.askAll(
         keyspace,
         request,

@@ -1,6 +1,6 @@
 package io.concordkv.inspection.cluster;
 
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
@@ -29,10 +29,14 @@ import org.jspecify.annotations.Nullable;
 record KnownCluster(
     long id, long self, List<Member> members, ShardMap map, boolean authentication) {
   /// On the loop.
-  static KnownCluster of(Node node) {
-    var state = node.defaultShard().stateMachine();
+  static KnownCluster of(LocalShards shards) {
+    var state = shards.defaultShard().stateMachine();
     return new KnownCluster(
-        node.cluster(), node.id(), state.members(), state.shardMap(), state.auth().enabled());
+        shards.cluster(),
+        shards.member(),
+        state.members(),
+        state.shardMap(),
+        state.auth().enabled());
   }
 
   /// Returns the description with all shards.

@@ -12,7 +12,7 @@ import io.concordkv.inspection.InspectedKeyspace;
 import io.concordkv.inspection.InspectionCalls;
 import io.concordkv.inspection.MemberSurvey;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.TransferLeaderRequest;
@@ -27,11 +27,11 @@ public final class LeadershipCalls implements InspectionCalls {
           .servedBy(WITH_DATA)
           .audits("shard", "from", "to");
 
-  private final Node node;
+  private final LocalShards shards;
   private final MemberSurvey survey;
 
-  public LeadershipCalls(Node node, MemberSurvey survey) {
-    this.node = node;
+  public LeadershipCalls(LocalShards shards, MemberSurvey survey) {
+    this.shards = shards;
     this.survey = survey;
   }
 
@@ -45,22 +45,24 @@ public final class LeadershipCalls implements InspectionCalls {
   }
 
   private void transfer(TransferLeaderRequest request, Reply<TransferLeaderResponse> reply) {
-    node.inspect(
-        () -> replica(request.getShard()),
-        Reply.from(
-            shard ->
-                shard.moveLeader(
-                    request.getTo(),
-                    Reply.from(
-                        _ -> reply.done(TransferLeaderResponse.getDefaultInstance()),
-                        reply::failed)),
-            reply::failed));
+    shards
+        .loop()
+        .inspect(
+            () -> replica(request.getShard()),
+            Reply.from(
+                shard ->
+                    shard.moveLeader(
+                        request.getTo(),
+                        Reply.from(
+                            _ -> reply.done(TransferLeaderResponse.getDefaultInstance()),
+                            reply::failed)),
+                reply::failed));
   }
 
   private HostedShard replica(long id) {
-    var shard = node.hosted(id);
+    var shard = shards.find(id);
     if (shard == null) {
-      boolean exists = node.defaultShard().stateMachine().shardMap().shard(id) != null;
+      boolean exists = shards.map().shard(id) != null;
       throw new ConcordException(exists ? ErrorCode.NOT_LEADER : ErrorCode.SHARD_NOT_FOUND);
     }
     return shard;

@@ -71,7 +71,7 @@ public final class LocalReport {
             .copy()
             .completeOnTimeout(null, DISK_PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
             .whenComplete(
-                (_, _) -> call.attemptOnLoop(node, () -> next.accept(read(withSettings))));
+                (_, _) -> call.attemptOnLoop(node.loop(), () -> next.accept(read(withSettings))));
   }
 
   private synchronized CompletableFuture<Void> sampleDisk() {
@@ -124,8 +124,8 @@ public final class LocalReport {
       report.addConditionsBuilder().setKind(ConditionChecks.SLOW_WITNESS).setText(slowWitnesses);
     }
     certificates.addRejection(report);
-    OverloadChecks.report(node, report);
-    MemoryChecks.report(node.memoryShares(), report);
+    OverloadChecks.report(node.admission().overloads(), node.shards().map(), report);
+    MemoryChecks.report(node.shards().memoryShares(), report);
     if (withSettings) {
       settings.forEach(setting -> report.addSettings(message(setting)));
     }

@@ -3,8 +3,8 @@ package io.concordkv.inspection.cluster;
 import static io.concordkv.inspection.cluster.ClusterFacts.finding;
 import static io.concordkv.inspection.cluster.ClusterFacts.name;
 
-import io.concordkv.node.Node;
 import io.concordkv.node.admission.KeyspaceOverload;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.Finding.Severity;
 import io.concordkv.proto.v1.MemberReport;
@@ -20,10 +20,9 @@ final class OverloadChecks {
 
   private OverloadChecks() {}
 
-  /// Adds the overloads of this member. On the loop of the node.
-  static void report(Node node, MemberReport.Builder report) {
-    var map = node.defaultShard().stateMachine().shardMap();
-    var overloads = node.admission().overloads();
+  /// Adds the overloads of this member.
+  static void report(List<KeyspaceOverload> overloads, ShardMap map, MemberReport.Builder report) {
+
     for (boolean byLimit : List.of(false, true)) {
       overloads.stream()
           .filter(overload -> byLimit == (overload.exceeded() != null))

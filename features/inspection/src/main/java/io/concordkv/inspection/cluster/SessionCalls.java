@@ -14,7 +14,7 @@ import io.concordkv.edge.wire.ProgramBuild;
 import io.concordkv.inspection.InspectedKeyspace;
 import io.concordkv.inspection.InspectionCalls;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthStore;
@@ -49,12 +49,12 @@ public final class SessionCalls implements InspectionCalls {
   /// Limit of the keys in the permissions of a response.
   private static final int MAX_PERMISSION_BYTES = 1 << 20;
 
-  private final Node node;
+  private final LocalShards shards;
   private final List<String> features;
 
   /// @param features the optional functions of this server that are on
-  public SessionCalls(Node node, List<String> features) {
-    this.node = node;
+  public SessionCalls(LocalShards shards, List<String> features) {
+    this.shards = shards;
     this.features = List.copyOf(features);
   }
 
@@ -62,12 +62,13 @@ public final class SessionCalls implements InspectionCalls {
   public void bind(ServiceBuilder service, InspectedKeyspace keyspace) {
     service.unary(
         DESCRIBE_SESSION,
-        (_, call) -> call.attemptOnLoop(node, () -> prove(keyspace, usersOf(keyspace), call)));
+        (_, call) ->
+            call.attemptOnLoop(shards.loop(), () -> prove(keyspace, usersOf(keyspace), call)));
     service.unary(
         END_SESSION,
         (_, call) ->
             call.attemptOnLoop(
-                node,
+                shards.loop(),
                 () ->
                     usersOf(keyspace)
                         .accounts()
@@ -75,7 +76,7 @@ public final class SessionCalls implements InspectionCalls {
   }
 
   private KeyspaceDescriptor descriptor(InspectedKeyspace keyspace) {
-    var known = node.defaultShard().stateMachine().shardMap().keyspace(keyspace.keyspace());
+    var known = shards.map().keyspace(keyspace.keyspace());
     if (known == null) {
       throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
     }
@@ -87,13 +88,13 @@ public final class SessionCalls implements InspectionCalls {
     var known = descriptor(keyspace);
     var own = keyspace.replica();
     if (own == null || !known.isTenant()) {
-      return node.defaultShard();
-    } else if (keyspace.replicas(node).isEmpty()) {
+      return shards.defaultShard();
+    } else if (keyspace.replicas(shards).isEmpty()) {
       throw new ConcordException(ErrorCode.NO_REPLICA_HERE);
     }
-    return node.defaultShard().stateMachine().auth().enabled()
+    return shards.defaultShard().stateMachine().auth().enabled()
             && !own.stateMachine().auth().enabled()
-        ? node.defaultShard()
+        ? shards.defaultShard()
         : own;
   }
 
@@ -102,7 +103,7 @@ public final class SessionCalls implements InspectionCalls {
     Runnable answer =
         () ->
             call.attemptOnLoop(
-                node, () -> call.answer(describe(keyspace, users, call.principal())));
+                shards.loop(), () -> call.answer(describe(keyspace, users, call.principal())));
     if (call.credentials() instanceof CallerCredentials.None) {
       answer.run();
     } else {
@@ -128,9 +129,9 @@ public final class SessionCalls implements InspectionCalls {
       session.setUser(user.name()).addAllRoles(user.roles());
       session.addAllPermissions(user.isRoot() ? List.of() : permissions(auth, user, known));
     }
-    var cluster = node.defaultShard().stateMachine();
+    var cluster = shards.defaultShard().stateMachine();
     for (var member : cluster.members()) {
-      if (member.id() == node.id()) {
+      if (member.id() == shards.member()) {
         session.setMemberName(member.name());
       } else if (!member.witness()) {
         session.addAllOtherUrls(member.clientUrls());
@@ -140,7 +141,7 @@ public final class SessionCalls implements InspectionCalls {
         .setUsersOf(cluster.shardMap().nameOfShard(users.id()))
         .setShards(known.isSharded() ? cluster.shardMap().shardsOf(known.id()).size() : 0)
         .setTransactions(known.settings().transactions())
-        .setMemberId(node.id())
+        .setMemberId(shards.member())
         .setVersion(ProgramBuild.VERSION)
         .addAllFeatures(features)
         .build();

@@ -10,9 +10,9 @@ import io.concordkv.edge.call.UnaryCall;
 import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.inspection.InspectedKeyspace;
 import io.concordkv.inspection.InspectionCalls;
-import io.concordkv.node.Node;
 import io.concordkv.node.members.ClusterUpgrade;
 import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.requests.NodeLoop;
 import io.concordkv.proto.v1.DescribeUpgradeRequest;
 import io.concordkv.proto.v1.DescribeUpgradeResponse;
 import io.concordkv.proto.v1.DescribeUpgradeResponse.State;
@@ -23,7 +23,7 @@ import io.concordkv.proto.v1.MemberFormat;
 
 /// Serves `DescribeUpgrade` and `FinalizeUpgrade`. The node asks the other members on the peer
 /// connections, so witnesses respond, too.
-public record UpgradeCalls(Node node) implements InspectionCalls {
+public record UpgradeCalls(NodeLoop loop, ClusterUpgrade upgrade) implements InspectionCalls {
   private static final MethodSpec<DescribeUpgradeRequest, DescribeUpgradeResponse> DESCRIBE =
       MethodSpec.reads(InspectionGrpc.getDescribeUpgradeMethod(), ROOT)
           .in(CLUSTER)
@@ -42,17 +42,16 @@ public record UpgradeCalls(Node node) implements InspectionCalls {
 
   private void describe(UnaryCall<DescribeUpgradeResponse> call) {
     call.attemptOnLoop(
-        node, () -> node.upgrade().status(call.handle(status -> call.answer(message(status)))));
+        loop, () -> upgrade.status(call.handle(status -> call.answer(message(status)))));
   }
 
   private void finalizeUpgrade(UnaryCall<FinalizeUpgradeResponse> call) {
     var response = FinalizeUpgradeResponse.newBuilder().setFormat(ClusterFeature.FORMAT_VERSION);
     call.attemptOnLoop(
-        node,
+        loop,
         () ->
-            node.upgrade()
-                .finalizeNow(
-                    call.handle(changed -> call.answer(response.setChanged(changed).build()))));
+            upgrade.finalizeNow(
+                call.handle(changed -> call.answer(response.setChanged(changed).build()))));
   }
 
   private static DescribeUpgradeResponse message(ClusterUpgrade.Status status) {

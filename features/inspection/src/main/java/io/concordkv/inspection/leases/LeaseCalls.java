@@ -15,9 +15,9 @@ import io.concordkv.inspection.InspectedKeyspace;
 import io.concordkv.inspection.InspectionCalls;
 import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.node.EtcdStore;
-import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.LeaseState;
+import io.concordkv.node.requests.NodeLoop;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.LeaseDescription;
 import io.concordkv.proto.v1.ListLeasesRequest;
@@ -43,10 +43,10 @@ public final class LeaseCalls implements InspectionCalls {
 
   private static final int KEY_BYTES = 16;
 
-  private final Node node;
+  private final NodeLoop loop;
 
-  public LeaseCalls(Node node) {
-    this.node = node;
+  public LeaseCalls(NodeLoop loop) {
+    this.loop = loop;
   }
 
   @Override
@@ -68,7 +68,7 @@ public final class LeaseCalls implements InspectionCalls {
             request.getOnlyLocks());
     // The check of the permission has waited for all acknowledged changes.
     call.attemptOnLoop(
-        node,
+        loop,
         () -> {
           var state = store.stateMachine().store();
           var page = new Answer<>(store.header(state.revision()), state.leases(query));

@@ -1,6 +1,6 @@
 package io.concordkv.inspection.load;
 
-import io.concordkv.node.Node;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.proto.v1.ClusterEvent;
@@ -60,12 +60,12 @@ final class ClusterChanges {
     names = now.names();
     if (before == null) {
       events.accept(event(Kind.MEMBER, self, "Member " + name(self) + " has started."));
-      var cluster = now.shards().get(Node.GROUP);
+      var cluster = now.shards().get(ShardMap.DEFAULT_SHARD);
       if (cluster != null && cluster.leader() != 0) {
         events.accept(
             election(cluster, "keyspace " + cluster.keyspace())
                 .setKeyspace(cluster.keyspace())
-                .setShard(Node.GROUP));
+                .setShard(ShardMap.DEFAULT_SHARD));
       }
       return;
     }
@@ -106,7 +106,7 @@ final class ClusterChanges {
             shard(id, earlier, facts);
           }
         });
-    var cluster = now.shards().get(Node.GROUP);
+    var cluster = now.shards().get(ShardMap.DEFAULT_SHARD);
     if (cluster != null) {
       quorum(cluster, now.connected());
     }
@@ -180,7 +180,11 @@ final class ClusterChanges {
     }
     // A new replica replays the changes before its own admission.
     if (before.members().containsKey(self)) {
-      members(id == Node.GROUP ? "the cluster" : subject, before.members(), now.members(), out);
+      members(
+          id == ShardMap.DEFAULT_SHARD ? "the cluster" : subject,
+          before.members(),
+          now.members(),
+          out);
     }
     eachNew(
         before.alarms(),

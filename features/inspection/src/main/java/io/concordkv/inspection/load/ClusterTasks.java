@@ -1,6 +1,5 @@
 package io.concordkv.inspection.load;
 
-import io.concordkv.node.Node;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.proto.v1.ClusterEvent;
@@ -27,15 +26,15 @@ record ClusterTasks(
   private static final int MAX_NAMES = 10;
 
   /// Call it on the loop of the node.
-  static ClusterTasks of(Node node) {
-    var copies = node.defaultShard().stateMachine().copies();
+  static ClusterTasks of(ClusterCopies copies, int rollbackFormat) {
+
     var destination = copies.destination();
     return new ClusterTasks(
         destination.plan() == null ? 0 : destination.task(),
         destination.isRestoring(),
         destination.isRestoring() ? describe(copies) : "",
         destination.failure(),
-        node.upgrade().rollbackFormat(),
+        rollbackFormat,
         copies.pair().role());
   }
 

@@ -1,6 +1,6 @@
 package io.concordkv.inspection.load;
 
-import io.concordkv.node.Node;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.v1.ClusterEvent;
 import io.concordkv.proto.v1.ClusterEvent.Kind;
 import java.util.LinkedHashMap;
@@ -44,7 +44,7 @@ final class EventLog {
     }
     var topic = new Topic(event.getKind(), event.getWarning());
     var member = event.getMember() == 0 ? "" : " member=" + Long.toHexString(event.getMember());
-    if (event.getKeyspace().isEmpty() || event.getShard() == Node.GROUP) {
+    if (event.getKeyspace().isEmpty() || event.getShard() == ShardMap.DEFAULT_SHARD) {
       write(topic, event.getMessage() + member);
       return;
     }

@@ -8,6 +8,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.v1.ClusterEvent;
 import io.concordkv.proto.v1.ClusterEvent.Kind;
 import io.concordkv.proto.v1.Latency;
@@ -138,7 +139,7 @@ public final class LoadRecorder implements ServerFeature {
     if (stopped) {
       return;
     }
-    node.inspect(this::record, Reply.from(_ -> start(), _ -> {}));
+    node.loop().inspect(this::record, Reply.from(_ -> start(), _ -> {}));
   }
 
   /// Returns false for a gap in the history. An exception on the loop would stop the member.
@@ -175,7 +176,9 @@ public final class LoadRecorder implements ServerFeature {
       var sums = LoadSample.newBuilder();
       changes.see(view(sums));
       replicas = sums.build();
-      var now = ClusterTasks.of(node);
+      var now =
+          ClusterTasks.of(
+              node.defaultShard().stateMachine().copies(), node.upgrade().rollbackFormat());
       if (wasReady && tasks != null) {
         now.report(tasks, this::add);
       }
@@ -203,7 +206,7 @@ public final class LoadRecorder implements ServerFeature {
     for (var shard : node.hosted()) {
       var described = map.shard(shard.id());
       var keyspace =
-          shard.id() == Node.GROUP
+          shard.id() == ShardMap.DEFAULT_SHARD
               ? KeyspaceDescriptor.DEFAULT
               : described == null || described.reserved()
                   ? null

@@ -18,7 +18,7 @@ import io.concordkv.inspection.InspectedKeyspace;
 import io.concordkv.inspection.InspectionCalls;
 import io.concordkv.inspection.MemberAnswers;
 import io.concordkv.inspection.MemberSurvey;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Reply;
 import io.concordkv.proto.v1.AuditEntryOrBuilder;
 import io.concordkv.proto.v1.InspectionGrpc;
@@ -49,7 +49,7 @@ public final class AuditCalls implements InspectionCalls {
 
   private static final int MAX_WAITING_SEARCHES = 16;
 
-  private final Node node;
+  private final LocalShards shards;
   private final MemberSurvey survey;
   private final @Nullable AuditLog log;
 
@@ -64,8 +64,8 @@ public final class AuditCalls implements InspectionCalls {
           Thread.ofPlatform().name("audit-search").daemon(true).factory());
 
   /// @param log null for none
-  public AuditCalls(Node node, MemberSurvey survey, @Nullable AuditLog log) {
-    this.node = node;
+  public AuditCalls(LocalShards shards, MemberSurvey survey, @Nullable AuditLog log) {
+    this.shards = shards;
     this.survey = survey;
     this.log = log;
   }
@@ -87,7 +87,7 @@ public final class AuditCalls implements InspectionCalls {
         keyspace,
         request,
         call,
-        reply -> call.attemptOnLoop(node, () -> readOwn(request, visibleTo(call), reply)),
+        reply -> call.attemptOnLoop(shards.loop(), () -> readOwn(request, visibleTo(call), reply)),
         all -> merge(request, all));
   }
 
@@ -97,12 +97,12 @@ public final class AuditCalls implements InspectionCalls {
     if (!call.principal().name().isEmpty()) {
       return _ -> true;
     }
-    var map = node.defaultShard().stateMachine().shardMap();
+    var map = shards.map();
     var open = new HashSet<String>();
     for (var keyspace : map.keyspaces()) {
       if (!keyspace.isTenant()
           || map.shardsOf(keyspace.id()).stream()
-              .map(shard -> node.hosted(shard.id()))
+              .map(shard -> shards.find(shard.id()))
               .anyMatch(replica -> replica != null && !replica.stateMachine().auth().enabled())) {
         open.add(keyspace.name());
       }
@@ -119,7 +119,7 @@ public final class AuditCalls implements InspectionCalls {
       ReadAuditRequest request,
       Predicate<AuditEntryOrBuilder> visible,
       Reply<ReadAuditResponse> reply) {
-    var member = MemberAudit.newBuilder().setId(node.id());
+    var member = MemberAudit.newBuilder().setId(shards.member());
     if (log == null) {
       reply.done(ReadAuditResponse.newBuilder().addMembers(member).build());
       return;

@@ -20,6 +20,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.table.Member;
 import io.concordkv.sim.check.WatchCheck;
 import io.concordkv.sim.cluster.SwarmConfig;
@@ -234,7 +235,7 @@ final class RestoredCluster {
       Violation.unless(done.isEmpty(), CUT_OFF, "the restored data is lost");
       return;
     }
-    boolean settled = Node.isSettled(next.files());
+    boolean settled = MemberIdentity.isSettled(next.files());
     var found = new ArrayList<String>();
     next.loop()
         .post(() -> {
