@@ -1,6 +1,6 @@
 package io.concordkv.bench;
 
-import io.concordkv.tls.IssuedCertificate;
+import io.concordkv.tls.context.IssuedCertificate;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;

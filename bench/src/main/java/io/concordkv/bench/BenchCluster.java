@@ -1,7 +1,7 @@
 package io.concordkv.bench;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import io.concordkv.bench.process.LoopThread;
 import io.concordkv.bench.process.ScrapedMetrics;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;

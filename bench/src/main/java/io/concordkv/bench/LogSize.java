@@ -1,7 +1,7 @@
 package io.concordkv.bench;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.embedded.BackupOptions;
 import io.concordkv.embedded.ConcordDb;

@@ -21,7 +21,7 @@ import io.concordkv.cli.training.TrainingCommands;
 import io.concordkv.cli.training.TrainingLoad;
 import io.concordkv.member.config.CommandEnvironment;
 import io.concordkv.member.config.ConfigException;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.BufferedOutputStream;

@@ -38,7 +38,7 @@ import jdk.net.ExtendedSocketOptions;
 /// The threads that read and write client connections. Each connection stays on one of them, and
 /// the first one also runs the posted tasks. They use epoll where the platform has it.
 ///
-/// A node can run on that thread ([io.concordkv.base.env.RealEnv#on]). A request then passes from
+/// A node can run on that thread ([io.concordkv.base.real.RealEnv#on]). A request then passes from
 /// the socket to the node and back without waking another thread, which would cost more than the
 /// rest of a small request. With many cores, separate threads have a higher throughput.
 public final class IoLoop implements Scheduler, AutoCloseable {

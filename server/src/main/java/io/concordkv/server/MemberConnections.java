@@ -1,6 +1,6 @@
 package io.concordkv.server;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.edge.keyspace.KnownMembers;
 import io.concordkv.edge.keyspace.MemberResolver;
 import io.concordkv.edge.keyspace.MemberTrust;

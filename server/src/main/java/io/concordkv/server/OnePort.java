@@ -11,7 +11,7 @@ import io.concordkv.server.grpc.GrpcService;
 import io.concordkv.server.http.Http2Requests;
 import io.concordkv.server.http.HttpConnection;
 import io.concordkv.server.http.HttpService;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.TlsFailure;
 import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

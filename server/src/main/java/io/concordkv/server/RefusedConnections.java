@@ -1,7 +1,7 @@
 package io.concordkv.server;
 
-import io.concordkv.tls.RefusalLog;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.RefusalLog;
+import io.concordkv.tls.context.TlsFailure;
 import io.netty.channel.Channel;
 import java.nio.channels.ClosedChannelException;
 import org.slf4j.Logger;

@@ -3,7 +3,7 @@ package io.concordkv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.recorded.HttpConversation;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.concordkv.server;
 
-import io.concordkv.base.env.RealEnv;
 import io.concordkv.base.env.Scheduler;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.edge.audit.AuditLog;
 import io.concordkv.edge.local.LocalMethods;
 import io.concordkv.edge.metrics.MeasuredEnv;

@@ -15,8 +15,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.edge.auth.AuthOptions;
 import io.concordkv.edge.keyspace.KeyspaceRules;
 import io.concordkv.node.api.NodeConfig;

@@ -7,8 +7,8 @@ import static io.concordkv.bench.engines.TargetFactory.Trait.READERS;
 import static io.concordkv.bench.engines.TargetFactory.Trait.SYNCS;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.cipher.EncryptionKey;
 import io.concordkv.base.crypt.Encryption;
-import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.bench.engines.TargetFactory.Opener;
 import io.concordkv.bench.engines.TargetFactory.Trait;

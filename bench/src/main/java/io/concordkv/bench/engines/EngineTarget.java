@@ -1,7 +1,7 @@
 package io.concordkv.bench.engines;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Engines;
 import io.concordkv.storage.engine.KeyRange;

@@ -1,7 +1,7 @@
 package io.concordkv.bench.groups;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.bench.report.TablePrinter;
 import io.concordkv.raft.Configuration;

@@ -1,7 +1,7 @@
 package io.concordkv.bench.groups;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.replica.HostConfig;

@@ -1,7 +1,7 @@
 package io.concordkv.bench.process;
 
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.tls.context.TlsContext;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

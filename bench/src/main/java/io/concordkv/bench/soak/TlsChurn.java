@@ -1,6 +1,6 @@
 package io.concordkv.bench.soak;
 
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

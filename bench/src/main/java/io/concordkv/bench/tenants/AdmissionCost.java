@@ -2,7 +2,7 @@ package io.concordkv.bench.tenants;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.bench.BenchCluster;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.store.RequestFootprint;

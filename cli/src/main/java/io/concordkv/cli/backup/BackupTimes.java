@@ -1,6 +1,6 @@
 package io.concordkv.cli.backup;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.rows.TypedTimes;

@@ -12,7 +12,7 @@ import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.RestoreProof;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.env.SteadyClock;
+import io.concordkv.base.wrapper.SteadyClock;
 import io.concordkv.cli.lock.SignalledEnd;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;

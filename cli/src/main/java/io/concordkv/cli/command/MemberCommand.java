@@ -1,6 +1,6 @@
 package io.concordkv.cli.command;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.cli.members.ClusterContact;
 import io.concordkv.cli.members.ClusterShrink;
 import io.concordkv.cli.members.DisconnectedMembers;

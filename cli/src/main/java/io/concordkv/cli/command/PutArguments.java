@@ -1,7 +1,7 @@
 package io.concordkv.cli.command;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.NumberArguments;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.dump;
 
-import io.concordkv.base.env.EncryptedNames;
+import io.concordkv.base.real.EncryptedNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
 

@@ -1,13 +1,16 @@
 package io.concordkv.cli.dump;
 
+import io.concordkv.base.budget.FileBudget;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealDirectories;
-import io.concordkv.base.env.RealEnv;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Timer;
 import io.concordkv.base.env.Workers;
+import io.concordkv.base.metrics.Measure;
+import io.concordkv.base.real.RealDirectories;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import java.io.IOException;
@@ -100,6 +103,27 @@ final class OfflineEnv implements Env, AutoCloseable {
   public boolean fault(String site) {
     return false;
   }
+
+  @Override
+  public MemoryBudget memory() {
+    return MemoryBudget.unlimited();
+  }
+
+  @Override
+  public FileBudget fileBudget() {
+    return FileBudget.unlimited();
+  }
+
+  @Override
+  public int limit(String name, int normal, int small) {
+    return normal;
+  }
+
+  @Override
+  public void reached(String mark) {}
+
+  @Override
+  public void measure(Measure measure, String label, long value) {}
 
   @Override
   public void close() {

@@ -1,7 +1,7 @@
 package io.concordkv.cli.gateway;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.index;
 
-import io.concordkv.base.ZoneNames;
+import io.concordkv.base.text.ZoneNames;
 import io.concordkv.cli.print.CsvOutput;
 import io.concordkv.client.index.IndexAggregation;
 import io.concordkv.proto.v1.AggregateRequest;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.index;
 
-import io.concordkv.base.env.FileText;
+import io.concordkv.base.text.FileText;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.index.FieldConditions;

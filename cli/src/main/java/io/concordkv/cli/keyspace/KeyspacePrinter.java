@@ -1,6 +1,6 @@
 package io.concordkv.cli.keyspace;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.cli.print.FieldsText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.local;
 
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import io.concordkv.cli.demo.SampleData;
 import io.concordkv.cli.demo.SampleLoad;
 import io.concordkv.cli.envfile.LocalSetting;

@@ -1,7 +1,7 @@
 package io.concordkv.cli.local;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.ShellWord;

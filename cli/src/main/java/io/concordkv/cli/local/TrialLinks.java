@@ -1,6 +1,6 @@
 package io.concordkv.cli.local;
 
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.logging;
 
-import io.concordkv.base.env.SteadyClock;
+import io.concordkv.base.wrapper.SteadyClock;
 import io.concordkv.member.options.LogRotation;
 import java.io.IOException;
 import java.io.UncheckedIOException;

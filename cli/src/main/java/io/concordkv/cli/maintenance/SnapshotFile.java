@@ -2,7 +2,7 @@ package io.concordkv.cli.maintenance;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.cli.print.ProgressBar;
 import io.concordkv.client.SnapshotStream;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;

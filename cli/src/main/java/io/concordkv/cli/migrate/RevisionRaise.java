@@ -1,9 +1,9 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.source.MigrationLog;

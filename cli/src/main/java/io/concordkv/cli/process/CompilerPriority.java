@@ -1,6 +1,6 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryIteratorException;

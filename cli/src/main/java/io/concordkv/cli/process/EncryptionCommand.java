@@ -1,11 +1,11 @@
 package io.concordkv.cli.process;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.crypt.EncryptedFileSystem;
-import io.concordkv.base.crypt.EncryptionKey;
-import io.concordkv.base.crypt.KeyUsage;
+import io.concordkv.base.cipher.EncryptedFileSystem;
+import io.concordkv.base.cipher.EncryptionKey;
+import io.concordkv.base.cipher.KeyUsage;
 import io.concordkv.base.env.FileException;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.outcome.ExitCode;
 import java.nio.file.Files;

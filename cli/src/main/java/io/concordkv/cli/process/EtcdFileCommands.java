@@ -1,7 +1,7 @@
 package io.concordkv.cli.process;
 
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.member.restoration.OmissionWarnings;
 import io.concordkv.member.restoration.OnLoop;
 import io.concordkv.node.EtcdDirectoryImport;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.process.ServerCommand.Start;
 import io.concordkv.cli.training.TrainingCertificates;

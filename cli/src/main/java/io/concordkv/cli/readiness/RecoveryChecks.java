@@ -4,7 +4,7 @@ import static io.concordkv.cli.readiness.CheckResult.failed;
 import static io.concordkv.cli.readiness.CheckResult.passed;
 import static io.concordkv.cli.readiness.CheckResult.unknown;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.member.config.ServerSetting;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import io.concordkv.proto.v1.BackupTargetStatus;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.rows;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.LocalDateTime;

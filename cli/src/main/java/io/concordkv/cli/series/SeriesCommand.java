@@ -1,6 +1,6 @@
 package io.concordkv.cli.series;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.cli.keyspace.TenantOptions;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.proto.v1.AppendSeriesRequest;

@@ -1,8 +1,8 @@
 package io.concordkv.cli.shadow;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.cli.source.RevisionReads;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;

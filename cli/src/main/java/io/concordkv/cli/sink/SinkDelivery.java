@@ -1,6 +1,6 @@
 package io.concordkv.cli.sink;
 
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.Sha256;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.internal.failure.RetryBackoff;
@@ -12,7 +12,7 @@ import io.concordkv.plugin.DeliveryException.Kind;
 import io.concordkv.plugin.SinkChange;
 import io.concordkv.plugin.host.LoadedPlugin;
 import io.concordkv.plugin.host.PluginDirectory;
-import io.concordkv.plugin.host.PluginThreads;
+import io.concordkv.plugin.threads.PluginThreads;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.text;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 

@@ -1,6 +1,6 @@
 package io.concordkv.cli.transfer;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import java.util.Locale;

@@ -3,7 +3,7 @@ package io.concordkv.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.client.Endpoint;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

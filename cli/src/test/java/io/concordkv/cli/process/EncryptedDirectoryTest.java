@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.cli.CommandRun;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;

@@ -11,7 +11,7 @@ import io.concordkv.client.internal.watch.SharedWatches;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.client.internal.site.PrimaryGenerations;
 import io.concordkv.proto.etcdserverpb.Member;
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.tls.context.TlsContext;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;

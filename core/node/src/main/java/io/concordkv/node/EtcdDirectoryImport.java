@@ -2,8 +2,8 @@ package io.concordkv.node;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.Crc32c;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.api.Bootstrap;

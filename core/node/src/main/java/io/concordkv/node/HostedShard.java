@@ -2,9 +2,9 @@ package io.concordkv.node;
 
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.env.Lifetime;
 import io.concordkv.base.env.Scheduler;
-import io.concordkv.base.env.ScopedEnv;
+import io.concordkv.base.wrapper.Lifetime;
+import io.concordkv.base.wrapper.ScopedEnv;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;

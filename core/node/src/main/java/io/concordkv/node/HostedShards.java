@@ -2,8 +2,8 @@ package io.concordkv.node;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.ScopedEnv;
 import io.concordkv.base.wiring.LateBound;
+import io.concordkv.base.wrapper.ScopedEnv;
 import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.MemberCondition;

@@ -1,7 +1,7 @@
 package io.concordkv.node;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.access.CallerGuard;

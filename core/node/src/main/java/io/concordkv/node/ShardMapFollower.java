@@ -1,8 +1,8 @@
 package io.concordkv.node;
 
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.ScopedEnv;
 import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.base.wrapper.ScopedEnv;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;

@@ -1,8 +1,8 @@
 package io.concordkv.node;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;

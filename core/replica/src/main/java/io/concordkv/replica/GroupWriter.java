@@ -1,8 +1,8 @@
 package io.concordkv.replica;
 
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.HardState;
 import io.concordkv.raft.LogPosition;

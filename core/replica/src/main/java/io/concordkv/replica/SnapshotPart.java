@@ -1,7 +1,7 @@
 package io.concordkv.replica;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.Sha256;
 import org.jspecify.annotations.Nullable;
 
 /// A part of a state in a transfer.

@@ -1,7 +1,7 @@
 package io.concordkv.replica;
 
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import io.concordkv.raft.Message;
 import io.concordkv.replica.wire.StreamFrame;
 import io.concordkv.replica.wire.StreamFrame.State;

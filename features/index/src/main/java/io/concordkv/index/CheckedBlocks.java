@@ -1,7 +1,7 @@
 package io.concordkv.index;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
 import java.io.EOFException;

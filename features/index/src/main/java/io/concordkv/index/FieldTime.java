@@ -1,6 +1,6 @@
 package io.concordkv.index;
 
-import io.concordkv.base.ZoneNames;
+import io.concordkv.base.text.ZoneNames;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;

@@ -1,7 +1,7 @@
 package io.concordkv.index;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.Sha256;
 import io.concordkv.proto.v1.GeoPoint;
 import io.concordkv.proto.v1.IndexField;
 import java.nio.ByteBuffer;

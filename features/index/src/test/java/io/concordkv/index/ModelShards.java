@@ -5,7 +5,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.AggregateRequest;
 import io.concordkv.proto.v1.AggregateResponse;

@@ -3,7 +3,7 @@ package io.concordkv.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.proto.v1.FieldCondition;
 import io.concordkv.proto.v1.IndexField;
 import io.concordkv.proto.v1.IndexQuery;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.IndexDeclaration;
 import io.concordkv.proto.v1.IndexField;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.node.table.Member;
 import io.concordkv.proto.v1.SilentMember;
 import io.concordkv.proto.v1.SilentMember.Reason;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.TlsFailure;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;

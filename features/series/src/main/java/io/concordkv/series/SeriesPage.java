@@ -1,8 +1,8 @@
 package io.concordkv.series;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.edge.memory.AssembledAnswer;
 import io.concordkv.edge.wire.ByteStrings;
 import io.concordkv.proto.v1.ListSeriesResponse;

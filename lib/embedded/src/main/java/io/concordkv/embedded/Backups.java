@@ -7,7 +7,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.env.FileException;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.embedded.access.LoopCalls;
 import io.concordkv.embedded.backup.BackupLocation;
 import io.concordkv.embedded.backup.BackupManifest;

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.store.OptionRange;
 import io.concordkv.embedded.store.SharedMemory;

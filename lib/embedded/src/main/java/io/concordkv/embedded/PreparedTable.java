@@ -2,7 +2,7 @@ package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
 
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.store.IngestionJob;
 import io.concordkv.storage.engine.lsm.TableBuilder;

@@ -6,7 +6,7 @@ import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.embedded.access.LoopCalls;
 import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.StoreLayout;

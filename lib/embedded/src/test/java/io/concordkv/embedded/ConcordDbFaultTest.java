@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
-import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.StoredFile;
-import io.concordkv.base.env.Workers;
+import io.concordkv.base.real.RealEnv;
+import io.concordkv.base.wrapper.ForwardingEnv;
 import io.concordkv.embedded.access.LoopCalls;
 import io.concordkv.embedded.access.SharedViews;
 import io.concordkv.embedded.access.StoreRuntime;
@@ -26,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -148,35 +145,5 @@ final class ConcordDbFaultTest {
             }));
   }
 
-  private record OnDisk(RealEnv real, FileSystem files) implements Env {
-    @Override
-    public Clock clock() {
-      return real.clock();
-    }
-
-    @Override
-    public Scheduler loop() {
-      return real.loop();
-    }
-
-    @Override
-    public Workers workers() {
-      return real.workers();
-    }
-
-    @Override
-    public RandomGenerator random(String name) {
-      return real.random(name);
-    }
-
-    @Override
-    public byte[] entropy(int bytes) {
-      return real.entropy(bytes);
-    }
-
-    @Override
-    public boolean fault(String site) {
-      return false;
-    }
-  }
+  private record OnDisk(Env env, FileSystem files) implements ForwardingEnv {}
 }

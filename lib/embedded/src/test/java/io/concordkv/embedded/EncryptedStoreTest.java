@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.crypt.EncryptedFileSystem;
+import io.concordkv.base.cipher.EncryptedFileSystem;
+import io.concordkv.base.cipher.KeyUsage;
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKeys;
-import io.concordkv.base.crypt.KeyUsage;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import java.io.IOException;

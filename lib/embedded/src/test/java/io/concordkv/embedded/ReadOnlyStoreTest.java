@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.cipher.EncryptionKey;
 import io.concordkv.base.crypt.Encryption;
-import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.base.env.FileException;
 import io.concordkv.embedded.map.Codec;

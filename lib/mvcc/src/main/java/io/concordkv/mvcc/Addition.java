@@ -1,9 +1,9 @@
 package io.concordkv.mvcc;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.HashSet;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,8 +1,8 @@
 package io.concordkv.raft;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// The payload of a CONFIGURATION entry: the configuration that takes effect when the entry is
 /// applied, and a context for the state machine. Raft does not interpret the context. It is empty

@@ -4,11 +4,13 @@ package io.concordkv.tls;
 public final class TlsException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  TlsException(String message) {
+  /// Creates an exception without a cause.
+  public TlsException(String message) {
     super(message);
   }
 
-  TlsException(String message, Throwable cause) {
+  /// Creates an exception for the failure `cause`.
+  public TlsException(String message, Throwable cause) {
     super(message, cause);
   }
 }

@@ -1,9 +1,4 @@
-/// Certificates, private keys and the TLS contexts of servers and clients.
-///
-/// [TlsContext] is the entry point. It reads the files of [TlsSettings] again for each connection,
-/// so a renewed certificate needs no restart.
-///
-/// This package is internal, except for `TlsException`, `TlsProtocols`, `TlsSettings`.
+/// The TLS settings of servers and clients. Start with [TlsSettings#DEFAULT].
 @NullMarked
 package io.concordkv.tls;
 

@@ -1,6 +1,6 @@
 package io.concordkv.member.config;
 
-import io.concordkv.base.env.FileText;
+import io.concordkv.base.text.FileText;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.concordkv.member.config;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.edge.wire.SettingValue;
 import io.concordkv.edge.wire.SettingValue.Origin;
 import io.concordkv.member.text.GoIntegers;

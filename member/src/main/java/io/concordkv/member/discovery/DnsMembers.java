@@ -2,7 +2,7 @@ package io.concordkv.member.discovery;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.member.options.DiscoveryOptions;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

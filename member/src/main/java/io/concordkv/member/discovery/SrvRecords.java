@@ -2,7 +2,7 @@ package io.concordkv.member.discovery;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -2,13 +2,13 @@ package io.concordkv.member.join;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.client.internal.failure.ConnectFailure;
 import io.concordkv.member.options.JoinOptions;
 import io.concordkv.node.join.JoinMessage;
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsException;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.TlsContext;
+import io.concordkv.tls.context.TlsFailure;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,8 +1,8 @@
 package io.concordkv.member.join;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.member.options.JoinOptions;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;

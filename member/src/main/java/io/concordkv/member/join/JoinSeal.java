@@ -1,9 +1,9 @@
 package io.concordkv.member.join;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.node.join.JoinMessage;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

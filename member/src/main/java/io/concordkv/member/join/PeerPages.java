@@ -1,8 +1,8 @@
 package io.concordkv.member.join;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.member.options.PeerWire;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.concordkv.transport.grpc.GrpcMembers;
 import io.concordkv.transport.peer.Roster;
 import java.io.IOException;

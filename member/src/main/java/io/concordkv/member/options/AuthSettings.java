@@ -1,6 +1,6 @@
 package io.concordkv.member.options;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.edge.auth.AuthOptions;
 import io.concordkv.edge.auth.JwtTokens;
 import io.concordkv.member.config.ConfigException;

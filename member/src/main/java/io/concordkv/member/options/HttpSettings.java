@@ -1,6 +1,6 @@
 package io.concordkv.member.options;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.edge.metrics.MemberMetrics;
 import io.concordkv.member.config.ConfigException;
 import io.concordkv.member.config.ServerSetting;

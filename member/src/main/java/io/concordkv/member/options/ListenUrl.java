@@ -1,6 +1,6 @@
 package io.concordkv.member.options;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.member.config.ConfigException;
 
 /// A listen or advertised address such as `http://127.0.0.1:2379`.

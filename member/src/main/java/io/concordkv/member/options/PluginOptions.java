@@ -1,6 +1,6 @@
 package io.concordkv.member.options;
 
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.edge.auth.ExternalLogins;
 import io.concordkv.member.config.ConfigException;
 import io.concordkv.member.config.ServerSetting;

@@ -2,13 +2,13 @@ package io.concordkv.member.process;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.member.join.PeerPages;
 import io.concordkv.member.options.ServerOptions;
 import io.concordkv.node.api.Bootstrap.Existing;
 import io.concordkv.node.table.Member;
 import io.concordkv.tls.TlsException;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.TlsFailure;
 import io.concordkv.transport.peer.Roster;
 import java.io.IOException;
 import java.net.InetAddress;

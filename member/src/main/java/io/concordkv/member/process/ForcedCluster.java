@@ -1,6 +1,6 @@
 package io.concordkv.member.process;
 
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.member.restoration.OnLoop;
 import io.concordkv.node.UnsafeRecovery;
 import io.concordkv.node.UnsafeRecovery.Done;

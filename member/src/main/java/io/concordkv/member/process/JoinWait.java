@@ -1,6 +1,6 @@
 package io.concordkv.member.process;
 
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.member.join.JoinPort;
 import io.concordkv.member.join.WaitingProbes;
 import io.concordkv.member.options.ServerOptions;

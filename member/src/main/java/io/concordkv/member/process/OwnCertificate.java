@@ -3,7 +3,7 @@ package io.concordkv.member.process;
 import io.concordkv.member.options.ListenUrl;
 import io.concordkv.member.options.ServerOptions;
 import io.concordkv.member.options.TlsOptions;
-import io.concordkv.tls.SelfSigned;
+import io.concordkv.tls.context.SelfSigned;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

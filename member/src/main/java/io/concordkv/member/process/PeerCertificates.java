@@ -1,13 +1,13 @@
 package io.concordkv.member.process;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.edge.secure.MemberTls.NamedFiles;
 import io.concordkv.edge.secure.NativeSignatures;
 import io.concordkv.member.options.ListenUrl;
 import io.concordkv.member.options.ServerOptions;
 import io.concordkv.member.options.TlsOptions;
-import io.concordkv.tls.OwnPeerRules;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.OwnPeerRules;
+import io.concordkv.tls.context.TlsContext;
 import io.concordkv.transport.peer.PeerTls;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

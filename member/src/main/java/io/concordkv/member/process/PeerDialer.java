@@ -1,8 +1,8 @@
 package io.concordkv.member.process;
 
-import io.concordkv.base.NetworkUrl;
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.edge.wire.ApiLevel;
 import io.concordkv.member.options.ServerOptions;
 import io.concordkv.node.MemberDialer;

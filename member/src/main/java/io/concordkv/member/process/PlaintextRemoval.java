@@ -1,6 +1,6 @@
 package io.concordkv.member.process;
 
-import io.concordkv.base.crypt.BackgroundEncryption;
+import io.concordkv.base.cipher.BackgroundEncryption;
 import io.concordkv.base.env.Env;
 import java.util.Set;
 import org.slf4j.Logger;

@@ -1,10 +1,10 @@
 package io.concordkv.member.process;
 
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.base.crypt.EncryptedFileSystem;
+import io.concordkv.base.cipher.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.edge.audit.AuditLog;
 import io.concordkv.edge.memory.MemoryMonitor;

@@ -2,7 +2,7 @@ package io.concordkv.member.process;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.node.members.MemberIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.backup.store.ObjectStore;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import java.net.URLDecoder;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.concordkv.member.restoration;
 
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.node.DataDirectoryLock;
 import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.SnapshotRestoration;

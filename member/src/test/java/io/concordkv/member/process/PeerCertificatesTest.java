@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.member.config.ServerSettings;
 import io.concordkv.member.options.ServerOptions;
-import io.concordkv.tls.IssuedCertificate;
+import io.concordkv.tls.context.IssuedCertificate;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

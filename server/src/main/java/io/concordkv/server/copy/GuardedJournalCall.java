@@ -2,8 +2,8 @@ package io.concordkv.server.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.edge.audit.AuditedCall;
 import io.concordkv.edge.call.UnaryCall;

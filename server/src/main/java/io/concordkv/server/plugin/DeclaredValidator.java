@@ -12,7 +12,7 @@ import io.concordkv.plugin.WriteValidator;
 import io.concordkv.plugin.WriteValidatorFactory;
 import io.concordkv.plugin.host.LoadedPlugin;
 import io.concordkv.plugin.host.PluginDirectory;
-import io.concordkv.plugin.host.PluginThreads;
+import io.concordkv.plugin.threads.PluginThreads;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.InvalidValue;
 import io.concordkv.proto.v1.ValidatorDefinition;

@@ -10,7 +10,7 @@ import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.plugin.host.PluginDirectory;
-import io.concordkv.plugin.host.PluginThreads;
+import io.concordkv.plugin.threads.PluginThreads;
 import io.concordkv.proto.v1.ValidatorDefinition;
 import java.util.ArrayList;
 import java.util.Collection;

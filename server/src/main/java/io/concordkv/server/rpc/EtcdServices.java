@@ -1,6 +1,6 @@
 package io.concordkv.server.rpc;
 
-import io.concordkv.base.env.Lifetime;
+import io.concordkv.base.wrapper.Lifetime;
 import io.concordkv.edge.audit.AuditLog;
 import io.concordkv.edge.auth.AuthOptions;
 import io.concordkv.edge.call.AuditedCalls;

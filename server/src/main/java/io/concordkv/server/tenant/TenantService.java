@@ -32,7 +32,7 @@ import io.concordkv.proto.v1.ListBindingsRequest;
 import io.concordkv.proto.v1.ListBindingsResponse;
 import io.concordkv.proto.v1.TenantsGrpc;
 import io.concordkv.proto.v1.UnbindCertificateRequest;
-import io.concordkv.tls.CertificateNames;
+import io.concordkv.tls.context.CertificateNames;
 import io.grpc.ServerServiceDefinition;
 import java.security.SecureRandom;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.HttpRules;
 import io.concordkv.server.ListenAddress;
 import io.concordkv.server.LiveServer;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.concordkv.edge.secure.NativeSignatures;
-import io.concordkv.tls.IssuedCertificate;
-import io.concordkv.tls.TlsContext;
-import io.concordkv.tls.TlsFailure;
 import io.concordkv.tls.TlsProtocols;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.tls.context.IssuedCertificate;
+import io.concordkv.tls.context.TlsContext;
+import io.concordkv.tls.context.TlsFailure;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;

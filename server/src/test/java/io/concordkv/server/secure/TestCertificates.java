@@ -1,7 +1,7 @@
 package io.concordkv.server.secure;
 
-import io.concordkv.tls.IssuedCertificate;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.tls.context.IssuedCertificate;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;

@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 /// through the interfaces of `base.env`, and no dependence on hash order.
 final class DeterminismRules {
   /// Classes that implement the environment and are exempt from the bans.
-  private static final List<String> REAL_WORLD = List.of(".base.env.Real", ".base.env.EventLoop");
+  private static final List<String> REAL_WORLD = List.of(".base.real.Real", ".base.real.EventLoop");
 
   private static final List<String> BANNED_CALLS =
       List.of(

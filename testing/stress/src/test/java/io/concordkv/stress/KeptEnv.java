@@ -1,10 +1,13 @@
 package io.concordkv.stress;
 
+import io.concordkv.base.budget.FileBudget;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Workers;
+import io.concordkv.base.metrics.Measure;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -54,4 +57,25 @@ public final class KeptEnv implements Env, Workers {
   public boolean fault(String site) {
     return false;
   }
+
+  @Override
+  public MemoryBudget memory() {
+    return MemoryBudget.unlimited();
+  }
+
+  @Override
+  public FileBudget fileBudget() {
+    return FileBudget.unlimited();
+  }
+
+  @Override
+  public int limit(String name, int normal, int small) {
+    return normal;
+  }
+
+  @Override
+  public void reached(String mark) {}
+
+  @Override
+  public void measure(Measure measure, String label, long value) {}
 }

@@ -46,8 +46,8 @@ public final class Stress {
   /// Immutable classes, in which a thread switch has no effect.
   private static final String[] UNSHARED = {
     "io.concordkv.base.Bytes",
-    "io.concordkv.base.ByteReader",
-    "io.concordkv.base.ByteWriter",
+    "io.concordkv.base.codec.ByteReader",
+    "io.concordkv.base.codec.ByteWriter",
     "io.concordkv.storage.engine.memory.KeyPrefix",
     "io.concordkv.storage.engine.lsm.table.BloomFilter"
   };

@@ -1,10 +1,10 @@
 package io.concordkv.testkit;
 
 import com.sun.management.ThreadMXBean;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteWriter;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.HexFormat;

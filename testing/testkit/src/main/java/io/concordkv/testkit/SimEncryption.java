@@ -1,6 +1,6 @@
 package io.concordkv.testkit;
 
-import io.concordkv.base.crypt.EncryptedFileSystem;
+import io.concordkv.base.cipher.EncryptedFileSystem;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.base.env.FileSystem;
 import java.util.SplittableRandom;

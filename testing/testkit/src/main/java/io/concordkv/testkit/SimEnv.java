@@ -8,6 +8,7 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Timer;
 import io.concordkv.base.env.Workers;
+import io.concordkv.base.metrics.Measure;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -183,6 +184,9 @@ public final class SimEnv implements Env {
     long drawn = simulation.derive("limit/" + name);
     return simulation.faultSites() && drawn < 0 ? 1 + Math.floorMod(drawn, small) : normal;
   }
+
+  @Override
+  public void measure(Measure measure, String label, long value) {}
 
   @Override
   public void reached(String mark) {

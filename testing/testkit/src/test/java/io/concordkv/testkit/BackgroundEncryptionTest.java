@@ -2,14 +2,14 @@ package io.concordkv.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.crypt.BackgroundEncryption;
-import io.concordkv.base.crypt.BackgroundEncryption.Pass;
-import io.concordkv.base.crypt.EncryptedFileSystem;
+import io.concordkv.base.cipher.BackgroundEncryption;
+import io.concordkv.base.cipher.BackgroundEncryption.Pass;
+import io.concordkv.base.cipher.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.FileSystem.Mode;
-import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.base.env.StoredFile;
+import io.concordkv.base.wrapper.ForwardingEnv;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.crypt.EncryptedFileSystem;
+import io.concordkv.base.cipher.EncryptedFileSystem;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.FileSystem.Mode;

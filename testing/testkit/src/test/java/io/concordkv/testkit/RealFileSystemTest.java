@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

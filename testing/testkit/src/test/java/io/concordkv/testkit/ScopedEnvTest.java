@@ -2,9 +2,9 @@ package io.concordkv.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.env.Lifetime;
-import io.concordkv.base.env.ScopedEnv;
 import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.base.wrapper.Lifetime;
+import io.concordkv.base.wrapper.ScopedEnv;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.concordkv.base.budget.FileUse;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.edge.clients.ClientConnections;
-import io.concordkv.tls.RefusalLog;
+import io.concordkv.tls.context.RefusalLog;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;

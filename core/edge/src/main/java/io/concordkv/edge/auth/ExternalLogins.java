@@ -5,7 +5,7 @@ import io.concordkv.plugin.AuthenticatorFactory;
 import io.concordkv.plugin.LoginVerdict;
 import io.concordkv.plugin.PluginSettings;
 import io.concordkv.plugin.host.LoadedPlugin;
-import io.concordkv.plugin.host.PluginThreads;
+import io.concordkv.plugin.threads.PluginThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package io.concordkv.edge.auth;
 
-import io.concordkv.tls.KeyFile;
 import io.concordkv.tls.TlsException;
+import io.concordkv.tls.context.KeyFile;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;

@@ -13,7 +13,7 @@ import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.concordkv.backup.journal.HistoryIds;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.node.access.TokenScope;
 import io.concordkv.node.access.TokenVerifier;
 import io.concordkv.node.access.UserAccounts;

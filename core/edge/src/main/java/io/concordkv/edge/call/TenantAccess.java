@@ -2,7 +2,7 @@ package io.concordkv.edge.call;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.Lifetime;
+import io.concordkv.base.wrapper.Lifetime;
 import io.concordkv.edge.local.LocalMethods;
 import io.concordkv.edge.secure.ClientCertificate;
 import io.concordkv.edge.wire.ErrorStatuses;

@@ -1,6 +1,6 @@
 package io.concordkv.edge.clients;
 
-import io.concordkv.tls.RefusalLog;
+import io.concordkv.tls.context.RefusalLog;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.netty.channel.Channel;

@@ -1,8 +1,8 @@
 package io.concordkv.edge.forward;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.tls.RefusalLog;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.RefusalLog;
+import io.concordkv.tls.context.TlsFailure;
 import io.grpc.Attributes;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;

@@ -1,6 +1,6 @@
 package io.concordkv.edge.keyspace;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

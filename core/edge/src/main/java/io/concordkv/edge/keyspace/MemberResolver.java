@@ -1,6 +1,6 @@
 package io.concordkv.edge.keyspace;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.proto.LenientNameResolver;
 import io.grpc.netty.NettyChannelBuilder;
 

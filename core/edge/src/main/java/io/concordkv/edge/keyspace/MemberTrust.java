@@ -1,13 +1,13 @@
 package io.concordkv.edge.keyspace;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.edge.secure.NativeSignatures;
 import io.concordkv.node.members.MemberIntroductions;
-import io.concordkv.tls.IssuedCertificate;
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.tls.context.IssuedCertificate;
+import io.concordkv.tls.context.TlsContext;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;

@@ -1,6 +1,6 @@
 package io.concordkv.edge.keyspace;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.edge.forward.MemberLiveness;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;

@@ -1,8 +1,8 @@
 package io.concordkv.edge.keyspace;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.edge.call.CallCredentials;
 import io.concordkv.edge.clients.ClientConnection;
 import io.concordkv.edge.local.AdmittedCalls;

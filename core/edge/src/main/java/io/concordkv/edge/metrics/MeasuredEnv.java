@@ -1,11 +1,9 @@
 package io.concordkv.edge.metrics;
 
-import io.concordkv.base.budget.FileBudget;
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.ForwardingEnv;
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
+import io.concordkv.base.wrapper.ForwardingEnv;
 
 /// An environment that measures the disk, and keeps the events of the node for the metrics.
 public final class MeasuredEnv implements ForwardingEnv {
@@ -27,16 +25,6 @@ public final class MeasuredEnv implements ForwardingEnv {
   @Override
   public FileSystem files() {
     return files;
-  }
-
-  @Override
-  public FileBudget fileBudget() {
-    return env.fileBudget();
-  }
-
-  @Override
-  public MemoryBudget memory() {
-    return env.memory();
   }
 
   @Override

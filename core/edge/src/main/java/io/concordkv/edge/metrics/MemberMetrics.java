@@ -1,6 +1,6 @@
 package io.concordkv.edge.metrics;
 
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;

@@ -1,6 +1,6 @@
 package io.concordkv.edge.metrics;
 
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.concordkv.edge.secure;
 
-import io.concordkv.tls.OwnPeerRules;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.OwnPeerRules;
+import io.concordkv.tls.context.TlsContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

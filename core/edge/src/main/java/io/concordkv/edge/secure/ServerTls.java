@@ -1,7 +1,7 @@
 package io.concordkv.edge.secure;
 
-import io.concordkv.tls.CertificateNames;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.CertificateNames;
+import io.concordkv.tls.context.TlsContext;
 import io.grpc.Attributes;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;

@@ -1,9 +1,9 @@
 package io.concordkv.edge.store;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
 import io.concordkv.edge.wire.ByteStrings;
 import io.concordkv.node.api.IdempotencyKey;

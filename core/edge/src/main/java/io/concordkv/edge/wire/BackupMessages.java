@@ -3,7 +3,7 @@ package io.concordkv.edge.wire;
 import com.google.protobuf.ByteString;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.schedule.TargetState;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.LocalShards;
 import io.concordkv.node.control.BackupSchedules;
 import io.concordkv.node.journal.ClusterCopies;

@@ -1,6 +1,6 @@
 package io.concordkv.edge.wire;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.concordkv.edge.wire;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.Periods;
+import io.concordkv.base.text.Periods;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

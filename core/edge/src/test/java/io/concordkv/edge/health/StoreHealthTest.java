@@ -3,7 +3,7 @@ package io.concordkv.edge.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;

@@ -2,7 +2,7 @@ package io.concordkv.edge.keyspace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthGrpc;
 import io.grpc.CallOptions;

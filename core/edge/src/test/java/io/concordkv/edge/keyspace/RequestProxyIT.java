@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
 import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.edge.spec.EtcdMethods;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.proto.etcdserverpb.KVGrpc;

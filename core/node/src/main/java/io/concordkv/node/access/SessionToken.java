@@ -1,7 +1,7 @@
 package io.concordkv.node.access;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.Sha256;
 import io.concordkv.node.api.CallerCredentials;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;

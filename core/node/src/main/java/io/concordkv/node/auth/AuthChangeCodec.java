@@ -1,8 +1,8 @@
 package io.concordkv.node.auth;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Span;
 
 /// Encodes changes of users and roles. The format is docs/formats/command.md.

@@ -1,7 +1,7 @@
 package io.concordkv.node.auth;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.Collections;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.concordkv.node.auth;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.Lifetime;
+import io.concordkv.base.wrapper.Lifetime;
 import io.concordkv.mvcc.Span;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Order;

@@ -1,9 +1,9 @@
 package io.concordkv.node.cluster;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// A named rule of a keyspace that the servers carry out, such as an index. The node stores the
 /// message and never reads it.

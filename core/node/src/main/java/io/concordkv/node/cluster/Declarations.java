@@ -1,10 +1,10 @@
 package io.concordkv.node.cluster;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.concordkv.node.cluster;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.concordkv.node.cluster;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// The settings and declarations of a keyspace, without its name, id and members: the part that
 /// another cluster takes over. The format is docs/formats/journal.md.

@@ -1,7 +1,7 @@
 package io.concordkv.node.cluster;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import java.util.List;
 import java.util.function.LongPredicate;
 

@@ -1,9 +1,9 @@
 package io.concordkv.node.cluster;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.cluster.ShardMapFormat.RowKey;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import java.util.TreeMap;

@@ -1,7 +1,7 @@
 package io.concordkv.node.command;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// Moves results of keyed writes to the archive of a shard, and deletes the expired ones there.
 ///

@@ -1,8 +1,8 @@
 package io.concordkv.node.command;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.PurgeStep;

@@ -1,6 +1,6 @@
 package io.concordkv.node.command;
 
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.protocol.ClusterFeature;
 
 /// Records in the default shard that all members know [ClusterFeature#GROWING_SHARDS]. From then on

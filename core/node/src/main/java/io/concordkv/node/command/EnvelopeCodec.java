@@ -1,11 +1,11 @@
 package io.concordkv.node.command;
 
 import io.concordkv.backup.journal.ShardPositions;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.auth.AuthChangeCodec;
 import io.concordkv.node.cluster.ShardMapUpdate;

@@ -1,7 +1,7 @@
 package io.concordkv.node.command;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// Deletes the results of keyed writes up to a log index. Leaders send it until the upgrade from
 /// release 1.2, which has no archive, is finalized.

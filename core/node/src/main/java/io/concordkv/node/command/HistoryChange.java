@@ -1,8 +1,8 @@
 package io.concordkv.node.command;
 
 import io.concordkv.backup.journal.HistoryIds;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// Changes the [HistoryIds] of the cluster. Only in shard 1.
 public sealed interface HistoryChange extends Command.TableChange {

@@ -1,8 +1,8 @@
 package io.concordkv.node.command;
 
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.txn.TransactionId;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.concordkv.node.command;
 
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.TargetState;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// Changes a schedule of backups, or its results. Only in shard 1.
 public sealed interface ScheduleChange extends Command.TableChange {

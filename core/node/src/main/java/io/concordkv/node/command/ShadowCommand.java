@@ -1,8 +1,8 @@
 package io.concordkv.node.command;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Event;
 import io.concordkv.mvcc.ImportedVersion;
 import io.concordkv.mvcc.KeyValue;

@@ -1,7 +1,7 @@
 package io.concordkv.node.command;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteReader;
 
 /// Decodes the constants of an enum that are stored under their names.
 public final class StoredNames {

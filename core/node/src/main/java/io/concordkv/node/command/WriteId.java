@@ -1,9 +1,9 @@
 package io.concordkv.node.command;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.codec.Sha256;
 
 /// The name under which a shard stores the result of a keyed write. This class is internal.
 public record WriteId(long high, long low) implements Comparable<WriteId> {

@@ -1,7 +1,7 @@
 package io.concordkv.node.control;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.NodeDescriptor;

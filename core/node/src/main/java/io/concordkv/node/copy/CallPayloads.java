@@ -1,9 +1,9 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.journal.CopyErrors;
 import java.util.function.BiConsumer;

@@ -1,8 +1,8 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
 import java.util.function.Consumer;
 import java.util.function.Function;

@@ -1,7 +1,7 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.journal.PairState;
 
 /// The state of a cluster that decides whether a copy may begin.

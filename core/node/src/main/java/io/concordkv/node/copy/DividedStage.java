@@ -1,11 +1,11 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.store.BlockSeal;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
 import io.concordkv.base.wiring.Completion;

@@ -1,8 +1,8 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.HistoryIds;
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.node.command.HistoryChange;
 import io.concordkv.node.protocol.NodeComponent;
 import java.time.Duration;

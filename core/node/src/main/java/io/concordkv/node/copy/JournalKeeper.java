@@ -1,12 +1,12 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.api.Reply;

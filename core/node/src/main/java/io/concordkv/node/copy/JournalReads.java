@@ -2,13 +2,13 @@ package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.base.wiring.Completion;

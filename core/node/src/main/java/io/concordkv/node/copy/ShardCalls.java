@@ -1,7 +1,7 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.api.FanOut;

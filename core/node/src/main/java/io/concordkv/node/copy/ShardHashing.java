@@ -1,8 +1,8 @@
 package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ContentHash;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers;
 import io.concordkv.mvcc.store.KeyspaceHasher;

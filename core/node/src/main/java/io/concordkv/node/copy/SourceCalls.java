@@ -2,11 +2,11 @@ package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.ShardPositions;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.PortableKeyspace;

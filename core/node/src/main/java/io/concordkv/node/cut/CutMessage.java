@@ -1,7 +1,7 @@
 package io.concordkv.node.cut;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.transport.Frame;

@@ -1,7 +1,7 @@
 package io.concordkv.node.etcdfile;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthUser;

@@ -1,8 +1,8 @@
 package io.concordkv.node.etcdfile;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.codec.Sha256;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceExport;
 import io.concordkv.node.auth.AuthCopy;

@@ -1,9 +1,9 @@
 package io.concordkv.node.etcdfile;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.Sha256;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
 import io.concordkv.mvcc.KeyValue;

@@ -1,14 +1,14 @@
 package io.concordkv.node.health;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.SteadyClock;
+import io.concordkv.base.wrapper.SteadyClock;
 import io.concordkv.node.members.MemberIdentity;
 import java.nio.ByteBuffer;
 import java.util.Optional;

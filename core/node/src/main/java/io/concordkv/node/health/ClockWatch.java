@@ -2,8 +2,8 @@ package io.concordkv.node.health;
 
 import io.concordkv.backup.repository.ClockDoubts;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.SteadyClock;
 import io.concordkv.base.env.Workers;
+import io.concordkv.base.wrapper.SteadyClock;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.protocol.NodeComponent;

@@ -2,8 +2,8 @@ package io.concordkv.node.health;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.ExpectedFiles;
 import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.base.wrapper.ExpectedFiles;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.MemberCondition.Kind;
 import io.concordkv.node.api.NodeConfig;

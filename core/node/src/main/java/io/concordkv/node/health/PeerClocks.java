@@ -1,7 +1,7 @@
 package io.concordkv.node.health;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;

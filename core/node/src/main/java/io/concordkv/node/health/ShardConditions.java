@@ -1,6 +1,6 @@
 package io.concordkv.node.health;
 
-import io.concordkv.base.env.Lifetime;
+import io.concordkv.base.wrapper.Lifetime;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.MemberCondition.Kind;

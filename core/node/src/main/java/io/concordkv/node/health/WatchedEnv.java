@@ -1,12 +1,9 @@
 package io.concordkv.node.health;
 
-import io.concordkv.base.budget.FileBudget;
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.ExpectedFiles;
-import io.concordkv.base.env.ForwardingEnv;
-import io.concordkv.base.env.Measure;
-import io.concordkv.base.env.WatchedWorkers;
+import io.concordkv.base.wrapper.ExpectedFiles;
+import io.concordkv.base.wrapper.ForwardingEnv;
+import io.concordkv.base.wrapper.WatchedWorkers;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -24,20 +21,5 @@ public record WatchedEnv(Env env, ExpectedFiles files, WatchedWorkers workers)
   public static WatchedEnv of(Env env) {
     var files = new ExpectedFiles(env.files(), NEEDED);
     return new WatchedEnv(env, files, new WatchedWorkers(env.workers(), files, URGENT));
-  }
-
-  @Override
-  public MemoryBudget memory() {
-    return env.memory();
-  }
-
-  @Override
-  public FileBudget fileBudget() {
-    return env.fileBudget();
-  }
-
-  @Override
-  public void measure(Measure measure, String label, long value) {
-    env.measure(measure, label, value);
   }
 }

@@ -1,7 +1,7 @@
 package io.concordkv.node.intent;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import org.jspecify.annotations.Nullable;
 
 /// The outcomes of commits by idempotency key, in the order of their log entries.

@@ -1,8 +1,8 @@
 package io.concordkv.node.intent;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.command.ArchiveResults;
 import io.concordkv.node.command.WriteId;
 import io.concordkv.storage.engine.KeyRange;

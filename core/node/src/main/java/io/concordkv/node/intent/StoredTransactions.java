@@ -1,10 +1,10 @@
 package io.concordkv.node.intent;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.CommitObstacle;

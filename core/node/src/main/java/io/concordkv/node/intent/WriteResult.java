@@ -1,8 +1,8 @@
 package io.concordkv.node.intent;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Result;
 
 /// The stored result of a keyed write. It has no values, because the history has them. This class

@@ -1,10 +1,10 @@
 package io.concordkv.node.intent;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.command.ArchiveResults;
 import io.concordkv.node.command.ResultExpiry;

@@ -1,6 +1,6 @@
 package io.concordkv.node.join;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.table.Member;
 import java.util.ArrayList;

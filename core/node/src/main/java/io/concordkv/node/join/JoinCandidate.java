@@ -1,7 +1,7 @@
 package io.concordkv.node.join;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.List;
 
 /// A process without data.

@@ -1,8 +1,8 @@
 package io.concordkv.node.join;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.table.Member;

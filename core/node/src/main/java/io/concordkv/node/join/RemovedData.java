@@ -1,8 +1,8 @@
 package io.concordkv.node.join;
 
-import io.concordkv.base.env.EncryptedNames;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.real.EncryptedNames;
 import io.concordkv.node.DataDirectoryLock;
 import io.concordkv.node.members.MemberIdentity;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.concordkv.node.join;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.table.Member;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.concordkv.node.journal;
 
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.store.KeyspaceImport.RowRelations;
 import io.concordkv.node.auth.StoredAuth;

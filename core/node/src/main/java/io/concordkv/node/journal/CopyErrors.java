@@ -1,10 +1,10 @@
 package io.concordkv.node.journal;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
 import java.util.function.Function;
 
 /// Errors about copies, with their reasons.

@@ -2,8 +2,8 @@ package io.concordkv.node.journal;
 
 import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.command.StoredNames;
 import io.concordkv.node.command.TransactionCodec;
 import io.concordkv.txn.TransactionId;

@@ -1,8 +1,8 @@
 package io.concordkv.node.journal;
 
 import io.concordkv.backup.journal.ShardPositions;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.command.StoredNames;
 
 /// A cluster as a primary or as a standby.

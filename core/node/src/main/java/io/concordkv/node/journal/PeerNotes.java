@@ -1,7 +1,7 @@
 package io.concordkv.node.journal;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// The facts about the peer cluster that are still needed after that cluster is lost. Only a
 /// cluster with IDs stores them.

@@ -3,8 +3,8 @@ package io.concordkv.node.journal;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.RestoreRequest;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.command.StoredNames;
 

@@ -1,9 +1,9 @@
 package io.concordkv.node.journal;
 
 import io.concordkv.backup.journal.JournalItem;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.command.StoredNames;

@@ -1,9 +1,9 @@
 package io.concordkv.node.keyed;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.env.Workers;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;

@@ -1,8 +1,8 @@
 package io.concordkv.node.keyed;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;

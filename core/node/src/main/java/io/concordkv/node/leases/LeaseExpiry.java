@@ -2,7 +2,7 @@ package io.concordkv.node.leases;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.lease.Lessor;

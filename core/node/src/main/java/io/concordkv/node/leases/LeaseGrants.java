@@ -1,9 +1,9 @@
 package io.concordkv.node.leases;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;

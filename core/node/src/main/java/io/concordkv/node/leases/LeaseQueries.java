@@ -4,7 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.api.KnownLeader;

@@ -1,10 +1,10 @@
 package io.concordkv.node.limits;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;

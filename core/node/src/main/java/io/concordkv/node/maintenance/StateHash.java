@@ -1,6 +1,6 @@
 package io.concordkv.node.maintenance;
 
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;

@@ -1,15 +1,15 @@
 package io.concordkv.node.members;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Crc32c;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;

@@ -1,8 +1,8 @@
 package io.concordkv.node.members;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;

@@ -2,7 +2,7 @@ package io.concordkv.node.members;
 
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;

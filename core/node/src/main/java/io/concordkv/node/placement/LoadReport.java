@@ -1,8 +1,8 @@
 package io.concordkv.node.placement;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.transport.Frame;

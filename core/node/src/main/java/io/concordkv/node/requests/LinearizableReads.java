@@ -4,7 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;

@@ -1,7 +1,7 @@
 package io.concordkv.node.requests;
 
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Measure;
+import io.concordkv.base.metrics.Measure;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;

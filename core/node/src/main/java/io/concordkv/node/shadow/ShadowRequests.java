@@ -1,8 +1,8 @@
 package io.concordkv.node.shadow;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.ImportedVersion;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;

@@ -1,7 +1,7 @@
 package io.concordkv.node.standby;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.CallPayloads;

@@ -2,8 +2,8 @@ package io.concordkv.node.standby;
 
 import static io.concordkv.node.standby.PairCommands.require;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.api.FanOut;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;

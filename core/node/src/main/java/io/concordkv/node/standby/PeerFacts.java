@@ -1,9 +1,9 @@
 package io.concordkv.node.standby;
 
 import io.concordkv.backup.journal.HistoryIds;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.copy.ClusterCall;

@@ -1,8 +1,8 @@
 package io.concordkv.node.standby;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.JournalStatus;

@@ -1,7 +1,7 @@
 package io.concordkv.node.standby;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.command.StoredNames;
 import io.concordkv.node.journal.PairRole;
 import java.util.List;

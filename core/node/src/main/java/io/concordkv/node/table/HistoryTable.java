@@ -2,10 +2,10 @@ package io.concordkv.node.table;
 
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.RestoreDestination;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;

@@ -1,7 +1,7 @@
 package io.concordkv.node.table;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;

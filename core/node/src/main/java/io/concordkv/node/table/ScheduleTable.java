@@ -2,10 +2,10 @@ package io.concordkv.node.table;
 
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.TargetState;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.ScheduleChange;
 import io.concordkv.node.protocol.ClusterFeature;

@@ -1,8 +1,8 @@
 package io.concordkv.node.table;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.EnableShardGrowth;
 import io.concordkv.node.protocol.ClusterFeature;

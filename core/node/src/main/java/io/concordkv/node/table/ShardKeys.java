@@ -1,10 +1,10 @@
 package io.concordkv.node.table;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;

@@ -1,9 +1,9 @@
 package io.concordkv.node.transaction;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.command.TransactionCodec;
 import io.concordkv.node.protocol.FrameKind;

@@ -2,8 +2,8 @@ package io.concordkv.node.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Engines;
 import io.concordkv.storage.engine.WriteBatch;

@@ -2,11 +2,11 @@ package io.concordkv.node.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;

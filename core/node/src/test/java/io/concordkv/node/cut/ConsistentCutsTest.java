@@ -3,9 +3,9 @@ package io.concordkv.node.cut;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.HostedShard;

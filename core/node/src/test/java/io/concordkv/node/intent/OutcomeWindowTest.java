@@ -2,7 +2,7 @@ package io.concordkv.node.intent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 

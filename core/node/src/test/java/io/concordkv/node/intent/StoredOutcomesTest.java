@@ -2,8 +2,8 @@ package io.concordkv.node.intent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.concordkv.node.intent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;

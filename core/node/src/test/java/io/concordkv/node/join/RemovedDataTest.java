@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.node.DataDirectoryLock;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.testkit.PowerCut;

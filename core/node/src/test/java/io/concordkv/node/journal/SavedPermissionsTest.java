@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.RolePermission;

@@ -2,7 +2,7 @@ package io.concordkv.node.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.Node;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.NodeConfig;

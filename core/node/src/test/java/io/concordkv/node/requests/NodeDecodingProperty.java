@@ -3,10 +3,10 @@ package io.concordkv.node.requests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.api.LeaseState;
 import io.concordkv.node.command.MemberType;

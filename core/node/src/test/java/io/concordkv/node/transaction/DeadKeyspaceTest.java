@@ -3,10 +3,10 @@ package io.concordkv.node.transaction;
 import static io.concordkv.node.transaction.TestKeyspaces.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;

@@ -3,9 +3,9 @@ package io.concordkv.node.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Addition;
 import io.concordkv.node.api.Reply;
 import io.concordkv.storage.engine.WriteBatch;

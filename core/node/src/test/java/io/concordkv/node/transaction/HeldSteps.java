@@ -2,10 +2,10 @@ package io.concordkv.node.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;

@@ -2,9 +2,9 @@ package io.concordkv.node.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.TestNodes.One;

@@ -3,10 +3,10 @@ package io.concordkv.node.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.transaction.TransactionFrames.Content;
 import io.concordkv.node.transaction.TransactionFrames.Envelope;

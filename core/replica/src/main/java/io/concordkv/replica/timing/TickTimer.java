@@ -1,8 +1,8 @@
 package io.concordkv.replica.timing;
 
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Measure;
 import io.concordkv.base.env.Timer;
+import io.concordkv.base.metrics.Measure;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;

@@ -1,7 +1,7 @@
 package io.concordkv.replica.wire;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import java.util.ArrayList;

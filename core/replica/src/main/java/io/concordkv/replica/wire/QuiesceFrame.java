@@ -1,8 +1,8 @@
 package io.concordkv.replica.wire;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 

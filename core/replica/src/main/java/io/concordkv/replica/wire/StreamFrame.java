@@ -1,10 +1,10 @@
 package io.concordkv.replica.wire;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.raft.Message;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.transport.Frame;

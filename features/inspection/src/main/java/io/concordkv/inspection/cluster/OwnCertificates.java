@@ -4,7 +4,7 @@ import io.concordkv.edge.secure.MemberTls;
 import io.concordkv.edge.secure.MemberTls.NamedFiles;
 import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.MemberReport;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

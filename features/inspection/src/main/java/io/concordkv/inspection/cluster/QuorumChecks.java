@@ -9,7 +9,7 @@ import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
 import static io.concordkv.proto.v1.Finding.Severity.SERIOUS;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 
-import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.text.NetworkUrl;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.InboundMember;
 import io.concordkv.proto.v1.MemberDescription;

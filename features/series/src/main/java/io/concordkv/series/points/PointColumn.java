@@ -2,8 +2,8 @@ package io.concordkv.series.points;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import java.io.IOException;
 
 /// The encoded points of one series in a batch or a block.

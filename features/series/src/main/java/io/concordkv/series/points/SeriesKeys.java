@@ -3,7 +3,7 @@ package io.concordkv.series.points;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.Sha256;
 import io.concordkv.mvcc.Span;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

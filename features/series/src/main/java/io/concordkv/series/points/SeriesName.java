@@ -1,9 +1,9 @@
 package io.concordkv.series.points;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.proto.v1.SeriesPoints;
 import java.io.IOException;
 import java.util.ArrayList;

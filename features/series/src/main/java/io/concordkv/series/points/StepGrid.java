@@ -1,6 +1,6 @@
 package io.concordkv.series.points;
 
-import io.concordkv.base.ZoneNames;
+import io.concordkv.base.text.ZoneNames;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;

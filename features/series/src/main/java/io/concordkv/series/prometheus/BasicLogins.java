@@ -1,6 +1,6 @@
 package io.concordkv.series.prometheus;
 
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;

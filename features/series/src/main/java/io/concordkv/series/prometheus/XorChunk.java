@@ -1,8 +1,8 @@
 package io.concordkv.series.prometheus;
 
 import com.google.protobuf.CodedOutputStream;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.edge.wire.ByteStrings;
 import io.concordkv.proto.v1.RemoteChunks;
 import io.concordkv.series.points.SortedPoints;

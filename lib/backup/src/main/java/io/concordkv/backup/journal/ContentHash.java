@@ -1,7 +1,7 @@
 package io.concordkv.backup.journal;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// The hashes of a shard at a position of its journal, computed from its store.
 ///

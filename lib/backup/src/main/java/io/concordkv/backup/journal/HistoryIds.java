@@ -1,7 +1,7 @@
 package io.concordkv.backup.journal;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.HexFormat;
 
 /// The random numbers that tell a cluster and its data from others with the same settings.

@@ -1,9 +1,9 @@
 package io.concordkv.backup.journal;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.List;
 
 /// A step in the copy of a shard. The format is docs/formats/journal.md.

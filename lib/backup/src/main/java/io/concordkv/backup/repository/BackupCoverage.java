@@ -1,6 +1,6 @@
 package io.concordkv.backup.repository;
 
-import io.concordkv.base.env.SteadyClock;
+import io.concordkv.base.wrapper.SteadyClock;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -7,7 +7,7 @@ import io.concordkv.backup.journal.ContentHash;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
-import io.concordkv.base.ByteReader;
+import io.concordkv.base.codec.ByteReader;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

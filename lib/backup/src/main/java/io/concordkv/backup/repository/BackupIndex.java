@@ -2,9 +2,9 @@ package io.concordkv.backup.repository;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.ShardPositions;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.List;
 

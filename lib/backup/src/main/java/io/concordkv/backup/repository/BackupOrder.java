@@ -3,7 +3,7 @@ package io.concordkv.backup.repository;
 import static java.util.Objects.requireNonNull;
 
 import io.concordkv.backup.journal.ShardPositions;
-import io.concordkv.base.env.SteadyClock;
+import io.concordkv.base.wrapper.SteadyClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

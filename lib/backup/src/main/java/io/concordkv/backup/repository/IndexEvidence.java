@@ -3,8 +3,8 @@ package io.concordkv.backup.repository;
 import io.concordkv.backup.journal.ContentHash;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.journal.SourceIdentity;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.List;
 
 /// The part of an index that older releases neither write nor read.

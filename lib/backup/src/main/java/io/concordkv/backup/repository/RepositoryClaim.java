@@ -4,7 +4,7 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Clock;
 import java.util.List;
 import java.util.Optional;

@@ -7,7 +7,7 @@ import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,8 +1,8 @@
 package io.concordkv.backup.repository;
 
 import io.concordkv.backup.store.BlockSeal;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.List;
 import java.util.Optional;
 

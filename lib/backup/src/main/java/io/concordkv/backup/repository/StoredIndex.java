@@ -1,9 +1,9 @@
 package io.concordkv.backup.repository;
 
 import io.concordkv.backup.store.BlockSeal;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

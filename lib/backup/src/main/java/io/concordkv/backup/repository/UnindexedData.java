@@ -1,7 +1,7 @@
 package io.concordkv.backup.repository;
 
 import io.concordkv.backup.store.BlockSeal;
-import io.concordkv.base.ByteReader;
+import io.concordkv.base.codec.ByteReader;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;

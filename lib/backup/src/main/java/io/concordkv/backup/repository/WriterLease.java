@@ -2,8 +2,8 @@ package io.concordkv.backup.repository;
 
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

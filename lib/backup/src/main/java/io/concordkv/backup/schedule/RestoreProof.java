@@ -1,8 +1,8 @@
 package io.concordkv.backup.schedule;
 
 import io.concordkv.backup.job.RepositoryWorker;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
 
 /// The result of a restore into a temporary node.

@@ -1,8 +1,8 @@
 package io.concordkv.backup.schedule;
 
 import io.concordkv.backup.repository.BackupIndex;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import java.util.List;
 
 /// The part of a [TargetState] that only a cluster with ids stores.

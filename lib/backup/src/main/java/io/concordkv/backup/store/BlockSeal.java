@@ -2,12 +2,12 @@ package io.concordkv.backup.store;
 
 import io.airlift.compress.v3.MalformedInputException;
 import io.airlift.compress.v3.zstd.ZstdJavaDecompressor;
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Crc32c;
-import io.concordkv.base.crypt.EncryptionKey;
+import io.concordkv.base.cipher.EncryptionKey;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.base.crypt.EncryptionKeys;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;

@@ -2,8 +2,9 @@ package io.concordkv.base.crypt;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.RealEnv;
-import io.concordkv.base.env.RealSecrets;
+import io.concordkv.base.cipher.EncryptedFileSystem;
+import io.concordkv.base.real.RealEnv;
+import io.concordkv.base.real.RealSecrets;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,8 +41,8 @@ public final class Encryption {
     PLAIN.add(directory.toAbsolutePath().normalize());
   }
 
-  /// Throws a [ConcordException] if a copy of the encrypted directory `source` would be plaintext
-  /// in `target`, and the program has not permitted that.
+  /// Internal: throws a [ConcordException] if a copy of the encrypted directory `source` would be
+  /// plaintext in `target`, and the program has not permitted that.
   public static void checkCopy(Path source, Path target) {
     if (RealEnv.filesIn(source).encrypts()
         && !RealEnv.filesIn(target).encrypts()

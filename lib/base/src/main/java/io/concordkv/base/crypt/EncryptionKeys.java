@@ -2,13 +2,15 @@ package io.concordkv.base.crypt;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.cipher.EncryptionKey;
+import io.concordkv.base.cipher.KeyRing;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /// The keys of a store. New files use the last one; the others decrypt older files.
-public final class EncryptionKeys {
+public final class EncryptionKeys implements KeyRing {
   private static final int MAX_KEYS = 1000;
 
   private final SequencedMap<String, EncryptionKey> keys;
@@ -72,22 +74,25 @@ public final class EncryptionKeys {
             + ". 'concord encryption new-key' prints a line for a new key");
   }
 
-  /// The key of new files.
+  /// Internal: the key of new files.
+  @Override
   public EncryptionKey newest() {
     return keys.lastEntry().getValue();
   }
 
-  /// Null if there is no key `id`.
+  /// Internal: the key with this id, or null if there is none.
+  @Override
   public @Nullable EncryptionKey find(String id) {
     return keys.get(id);
   }
 
   /// The origin of the keys, for messages.
+  @Override
   public String source() {
     return source;
   }
 
-  /// The ids only.
+  /// Returns the origin and the ids, and no part of a key.
   @Override
   public String toString() {
     return source + " " + keys.sequencedKeySet();

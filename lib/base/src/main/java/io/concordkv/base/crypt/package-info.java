@@ -1,10 +1,5 @@
-/// Encryption at rest: a [io.concordkv.base.env.FileSystem] above another one that encrypts the
-/// content of all files; see `docs/formats/encryption.md`.
-///
-/// [EncryptedFileSystem] maps names, [EncryptedFile] maps positions, [BlockCipher] encrypts blocks,
-/// and [FileHeader] holds the wrapped data key of a file.
-///
-/// This package is internal.
+/// Encryption at rest. [Encryption] encrypts the files that this process writes below a directory,
+/// with the [EncryptionKeys] from a file or a command.
 @NullMarked
 package io.concordkv.base.crypt;
 

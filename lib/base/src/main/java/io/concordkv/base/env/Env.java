@@ -2,9 +2,12 @@ package io.concordkv.base.env;
 
 import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.metrics.Measure;
 import java.util.random.RandomGenerator;
 
-/// The environment of one event loop: time, files, threads and random numbers.
+/// The environment of one event loop: time, files, threads and random numbers. A custom storage
+/// engine gets one from its store. Only ConcordKV implements it, so it can gain methods in any
+/// release.
 public interface Env {
   /// The source of monotonic and wall-clock time. A simulation replaces it with virtual time.
   Clock clock();
@@ -18,16 +21,12 @@ public interface Env {
   /// The file system, with paths relative to the node's directory.
   FileSystem files();
 
-  /// The memory of this node, from which its holders reserve.
-  default MemoryBudget memory() {
-    return MemoryBudget.unlimited();
-  }
+  /// Internal: the memory of this node, from which its holders reserve.
+  MemoryBudget memory();
 
-  /// The files and sockets that this node may keep open. A real environment always returns the same
-  /// budget; the default is a new one without a limit.
-  default FileBudget fileBudget() {
-    return FileBudget.unlimited();
-  }
+  /// Internal: the files and sockets that this node may keep open. Each call returns the same
+  /// budget.
+  FileBudget fileBudget();
 
   /// An independent stream of random numbers for each `name`, so that a new user does not change
   /// the numbers of the others.
@@ -36,27 +35,26 @@ public interface Env {
   /// Unpredictable bytes for tokens and ids. In a simulation they come from the seed.
   byte[] entropy(int bytes);
 
-  /// Whether to take a rare but legal path at `site` ("buggify", Zhou et al., FoundationDB, SIGMOD
-  /// 2021). Always false in production.
+  /// Internal: whether to take a rare but legal path at `site` ("buggify", Zhou et al.,
+  /// FoundationDB, SIGMOD 2021). Always false in production.
   boolean fault(String site);
 
-  /// The value of a limit that only bounds the cost of a step, such as the size of a batch. It is
-  /// `normal` in production. A simulation may draw it from 1 to `small`, so that short runs reach
-  /// it; all its nodes then get the same value for `name`. Any thread may call it.
-  default int limit(String name, int normal, int small) {
-    return normal;
-  }
+  /// Internal: the value of a limit that only bounds the cost of a step, such as the size of a
+  /// batch. It is `normal` in production. A simulation may draw it from 1 to `small`, so that short
+  /// runs reach it; all its nodes then get the same value for `name`. Any thread may call it.
+  int limit(String name, int normal, int small);
 
-  /// Reports that a path was taken which the tests should cover regularly. Does nothing in
-  /// production.
-  default void reached(String mark) {}
+  /// Internal: reports that a path was taken which the tests should cover regularly. Does nothing
+  /// in production.
+  void reached(String mark);
 
-  /// Reports an event for the metrics of the node. It has no other effect. Any thread may call it.
+  /// Internal: reports an event for the metrics of the node. It has no other effect. Any thread may
+  /// call it.
   ///
-  /// @param label one of a few texts; empty if the measure has none
-  default void measure(Measure measure, String label, long value) {}
+  /// @param label one of a few texts, or an empty string if the measure has no label
+  void measure(Measure measure, String label, long value);
 
-  /// As [#measure(Measure, String, long)], without a label.
+  /// Internal: reports an event that has no label, for the metrics of the node.
   default void measure(Measure measure, long value) {
     measure(measure, "", value);
   }

@@ -1,9 +1,9 @@
 package io.concordkv.embedded.access;
 
-import io.concordkv.base.crypt.BackgroundEncryption;
-import io.concordkv.base.crypt.EncryptedFileSystem;
+import io.concordkv.base.cipher.BackgroundEncryption;
+import io.concordkv.base.cipher.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreLayout;

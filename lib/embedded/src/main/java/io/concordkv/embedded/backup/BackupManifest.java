@@ -1,10 +1,10 @@
 package io.concordkv.embedded.backup;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.embedded.files.ChecksummedFile;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.log.LogArchive;

@@ -2,7 +2,7 @@ package io.concordkv.embedded.backup;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Sha256;
+import io.concordkv.base.codec.Sha256;
 import io.concordkv.base.env.FileSystem.Mode;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import java.nio.ByteBuffer;

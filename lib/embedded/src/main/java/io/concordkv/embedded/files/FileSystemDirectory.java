@@ -2,7 +2,7 @@ package io.concordkv.embedded.files;
 
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

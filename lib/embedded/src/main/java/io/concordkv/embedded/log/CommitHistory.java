@@ -1,7 +1,7 @@
 package io.concordkv.embedded.log;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Env;
 import io.concordkv.embedded.files.ChecksummedFile;
 import io.concordkv.embedded.files.FileSystemDirectory;

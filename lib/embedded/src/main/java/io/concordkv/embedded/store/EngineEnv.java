@@ -2,9 +2,9 @@ package io.concordkv.embedded.store;
 
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
-import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Workers;
+import io.concordkv.base.wrapper.ForwardingEnv;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;

@@ -14,9 +14,10 @@ import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.embedded.lock.StoreLocks;
 import io.concordkv.storage.engine.Engine;
-import io.concordkv.storage.engine.Intake;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.storage.engine.ingest.IngestingEngine;
+import io.concordkv.storage.engine.ingest.Intake;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -66,7 +67,7 @@ public final class IngestionJob {
   }
 
   private final Env env;
-  private final Engine engine;
+  private final IngestingEngine engine;
   private final Request request;
   private final StoreLocks locks;
   private final Host host;
@@ -83,12 +84,16 @@ public final class IngestionJob {
 
   /// Throws a [ConcordException] if the engine does not support ingestion.
   IngestionJob(Env env, Engine engine, StoreLocks locks, Request request, Host host) {
+    if (!(engine instanceof IngestingEngine ingesting)) {
+      throw new ConcordException(
+          ErrorCode.BAD_TABLE, "this engine cannot ingest tables: use the engine lsm");
+    }
     this.env = env;
-    this.engine = engine;
+    this.engine = ingesting;
     this.locks = locks;
     this.request = request;
     this.host = host;
-    intake = engine.intake(request.from(), request.paths());
+    intake = ingesting.intake(request.from(), request.paths());
   }
 
   void begin() {

@@ -1,11 +1,10 @@
 package io.concordkv.embedded.store;
 
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Workers;
+import io.concordkv.base.wrapper.ForwardingEnv;
 import io.concordkv.embedded.files.DiscardingFileSystem;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -29,11 +28,6 @@ public final class ReadOnlyEnv implements ForwardingEnv, Workers {
   @Override
   public FileSystem files() {
     return files;
-  }
-
-  @Override
-  public MemoryBudget memory() {
-    return env.memory();
   }
 
   @Override

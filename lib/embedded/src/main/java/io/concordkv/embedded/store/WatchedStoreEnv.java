@@ -2,14 +2,12 @@ package io.concordkv.embedded.store;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.budget.FileBudget;
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.ExpectedFiles;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Workers;
+import io.concordkv.base.wrapper.ExpectedFiles;
+import io.concordkv.base.wrapper.ForwardingEnv;
 import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.files.StoreLayout;
 import java.util.List;
@@ -126,15 +124,5 @@ final class WatchedStoreEnv implements ForwardingEnv, Workers {
   @Override
   public Workers workers() {
     return this;
-  }
-
-  @Override
-  public MemoryBudget memory() {
-    return env.memory();
-  }
-
-  @Override
-  public FileBudget fileBudget() {
-    return env.fileBudget();
   }
 }

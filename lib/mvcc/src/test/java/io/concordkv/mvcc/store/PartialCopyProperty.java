@@ -3,7 +3,7 @@ package io.concordkv.mvcc.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.mvcc.MapEngine;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.RandomMutations;

@@ -1,11 +1,8 @@
 package io.concordkv.storage.engine;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileException;
-import io.concordkv.base.env.FileSystem;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -100,23 +97,6 @@ public interface Engine extends View {
   /// marks to `mark`. Then runs `done` on the loop. No other write is allowed until then. Earlier
   /// views keep their content.
   void replaceWith(Replacement replacement, long mark, Runnable done);
-
-  /// Prepared tables (see `TableBuilder` of the engine lsm). A worker copies them, and [#take]
-  /// ingests them. An engine without tables throws a [ConcordException].
-  ///
-  /// @param paths files with disjoint key ranges, in any order
-  default Intake intake(FileSystem from, List<String> paths) {
-    throw new ConcordException(
-        ErrorCode.BAD_TABLE, "this engine cannot ingest tables: use the engine lsm");
-  }
-
-  /// Ingests the copied tables above all earlier writes, durably and atomically, like a batch with
-  /// this `mark`. Then runs `done` on the loop. No other write is allowed until then. Earlier views
-  /// keep their content.
-  default void take(Intake copied, long mark, Runnable done) {
-    throw new ConcordException(
-        ErrorCode.BAD_TABLE, "this engine cannot ingest tables: use the engine lsm");
-  }
 
   /// The highest [WriteBatch#mark(long)] that is durable; 0 if there is none.
   long durableMark();

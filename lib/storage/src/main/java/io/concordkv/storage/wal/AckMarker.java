@@ -1,8 +1,8 @@
 package io.concordkv.storage.wal;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.FileSystem.Mode;
 import io.concordkv.base.env.StoredFile;

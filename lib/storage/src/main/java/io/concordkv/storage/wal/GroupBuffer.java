@@ -1,6 +1,6 @@
 package io.concordkv.storage.wal;
 
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import java.nio.ByteBuffer;
 
 /// A group of records in its disk format. The loop fills it, a worker seals and writes it, and the

@@ -1,7 +1,7 @@
 package io.concordkv.storage.wal;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Check;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.storage.wal.LogWriter.Written;

@@ -1,9 +1,9 @@
 package io.concordkv.storage.engine;
 
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.env.EncryptedNames;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.real.EncryptedNames;
 import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.SimEnv;

@@ -3,10 +3,10 @@ package io.concordkv.storage.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.wal.WalFormat.SegmentHeader;
 import io.concordkv.testkit.DecoderFuzzer;

@@ -2,8 +2,8 @@ package io.concordkv.storage.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.storage.KilledWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;

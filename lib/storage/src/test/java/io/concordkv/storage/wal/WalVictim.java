@@ -1,7 +1,7 @@
 package io.concordkv.storage.wal;
 
-import io.concordkv.base.ByteWriter;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.real.RealEnv;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 

@@ -1,9 +1,9 @@
 package io.concordkv.transport.grpc;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.tls.context.TlsContext;
 import io.concordkv.transport.peer.Roster;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;

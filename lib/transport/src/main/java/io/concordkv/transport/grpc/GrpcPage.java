@@ -1,7 +1,7 @@
 package io.concordkv.transport.grpc;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;

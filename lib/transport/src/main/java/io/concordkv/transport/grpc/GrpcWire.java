@@ -1,7 +1,7 @@
 package io.concordkv.transport.grpc;
 
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsException;
+import io.concordkv.tls.context.TlsContext;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.peer.Accepted;
 import io.concordkv.transport.peer.Handshake;

@@ -1,7 +1,7 @@
 package io.concordkv.transport.grpc;
 
-import io.concordkv.tls.TlsContext;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.TlsContext;
+import io.concordkv.tls.context.TlsFailure;
 import io.grpc.ServerCredentials;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyServerCredentials;

@@ -1,7 +1,7 @@
 package io.concordkv.transport.peer;
 
 import io.concordkv.base.budget.FileBudget;
-import io.concordkv.tls.RefusalLog;
+import io.concordkv.tls.context.RefusalLog;
 import io.concordkv.transport.Inbox;
 import io.concordkv.transport.Lane;
 import io.netty.channel.ChannelFactory;

@@ -1,10 +1,10 @@
 package io.concordkv.transport.peer;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.Lane;

@@ -1,7 +1,7 @@
 package io.concordkv.transport.peer;
 
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsException;
+import io.concordkv.tls.context.TlsContext;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.concordkv.transport.tcp;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.tls.TlsException;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.TlsFailure;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Line;

@@ -1,7 +1,7 @@
 package io.concordkv.transport.peer;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;

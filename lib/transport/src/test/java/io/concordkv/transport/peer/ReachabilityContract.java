@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.env.Timer;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import io.concordkv.transport.TestLoop;

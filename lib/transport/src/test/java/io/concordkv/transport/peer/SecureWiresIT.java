@@ -3,7 +3,7 @@ package io.concordkv.transport.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import io.concordkv.transport.TestLoop;

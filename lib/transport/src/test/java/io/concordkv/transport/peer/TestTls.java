@@ -1,9 +1,9 @@
 package io.concordkv.transport.peer;
 
-import io.concordkv.tls.IssuedCertificate;
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsProtocols;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.tls.context.IssuedCertificate;
+import io.concordkv.tls.context.TlsContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

@@ -76,11 +76,12 @@ public final class LoadedPlugin {
     }
   }
 
+  /// The name of the plugin, which is that of its folder.
   public String name() {
     return name;
   }
 
-  /// Empty if the manifest has none.
+  /// The `Implementation-Version` in the manifest, or an empty string if it has none.
   public String version() {
     return version;
   }
@@ -104,7 +105,7 @@ public final class LoadedPlugin {
     return found.get(0);
   }
 
-  /// As [#call], without a result.
+  /// Runs code of the plugin that has no result, on this thread and with its context class loader.
   public void run(Runnable code) {
     call(Executors.callable(code));
   }

@@ -27,7 +27,8 @@ public final class PluginDirectory {
 
   /// Returns the plugins in `directory`, and the shipped ones with other names.
   ///
-  /// @param directory empty: only the shipped ones
+  /// @param directory the parent of the plugins' folders, or an empty string for only the shipped
+  ///   plugins
   /// @throws IllegalArgumentException if there is no such directory
   public static PluginDirectory of(String directory) {
     var all = new ArrayList<Path>();

@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A plugin is missing, has failed, or has exceeded its time. The message begins with its name.
 public final class PluginException extends RuntimeException {
-  PluginException(String plugin, String problem, @Nullable Throwable cause) {
+  /// Creates an exception with the message `plugin NAME: PROBLEM`.
+  public PluginException(String plugin, String problem, @Nullable Throwable cause) {
     super("plugin " + plugin + ": " + problem, cause);
   }
 }

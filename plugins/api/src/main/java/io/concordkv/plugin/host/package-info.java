@@ -1,6 +1,4 @@
-/// Loads and calls plugins. Plugins do not see this package.
-///
-/// This package is internal.
+/// Finds and loads plugins. Start with [PluginDirectory]. Plugins do not see this package.
 @NullMarked
 package io.concordkv.plugin.host;
 

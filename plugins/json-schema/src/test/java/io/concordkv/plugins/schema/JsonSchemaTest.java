@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.plugin.PluginSettings;
 import io.concordkv.plugin.WriteValidator;
-import io.concordkv.plugin.host.PluginThreads;
+import io.concordkv.plugin.threads.PluginThreads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.concordkv.sim.chaos;
 
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.concordkv.sim.chaos;
 
-import io.concordkv.base.env.RealDirectories;
+import io.concordkv.base.real.RealDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.concordkv.sim.crash;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

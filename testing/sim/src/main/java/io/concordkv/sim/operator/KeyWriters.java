@@ -1,7 +1,7 @@
 package io.concordkv.sim.operator;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;

@@ -1,7 +1,7 @@
 package io.concordkv.sim.split;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.CommitKey;

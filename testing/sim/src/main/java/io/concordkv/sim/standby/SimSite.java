@@ -1,9 +1,9 @@
 package io.concordkv.sim.standby;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.HostedShard;

@@ -1,9 +1,9 @@
 package io.concordkv.sim.transaction;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;

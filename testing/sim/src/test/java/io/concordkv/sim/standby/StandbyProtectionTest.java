@@ -4,8 +4,8 @@ import static io.concordkv.sim.standby.TwoSites.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.ClusterCall;

@@ -9,7 +9,7 @@ import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.DirectoryStore;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.cli.cluster.Eventually;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -9,7 +9,7 @@ import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

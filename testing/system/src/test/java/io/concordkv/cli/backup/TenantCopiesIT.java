@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.base.ByteWriter;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.proto.v1.JournalRequest;
 import io.concordkv.proto.v1.JournalsGrpc;
 import io.grpc.netty.NettyChannelBuilder;

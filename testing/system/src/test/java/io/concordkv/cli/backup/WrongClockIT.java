@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.store.DirectoryStore;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.cli.cluster.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;

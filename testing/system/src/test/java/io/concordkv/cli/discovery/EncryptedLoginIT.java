@@ -7,7 +7,7 @@ import io.concordkv.cli.programs.Ran;
 import io.concordkv.member.discovery.DnsClients;
 import io.concordkv.testkit.NameServer;
 import io.concordkv.testkit.NameServer.Target;
-import io.concordkv.tls.TlsFailure;
+import io.concordkv.tls.context.TlsFailure;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

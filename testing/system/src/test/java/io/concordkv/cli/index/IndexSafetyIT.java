@@ -3,8 +3,8 @@ package io.concordkv.cli.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.base.cipher.EncryptionKey;
 import io.concordkv.base.crypt.Encryption;
-import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;

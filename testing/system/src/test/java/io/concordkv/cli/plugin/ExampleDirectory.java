@@ -3,7 +3,7 @@ package io.concordkv.cli.plugin;
 import com.unboundid.ldap.listener.InMemoryDirectoryServer;
 import com.unboundid.ldap.listener.InMemoryDirectoryServerConfig;
 import com.unboundid.ldap.listener.InMemoryListenerConfig;
-import io.concordkv.tls.IssuedCertificate;
+import io.concordkv.tls.context.IssuedCertificate;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;

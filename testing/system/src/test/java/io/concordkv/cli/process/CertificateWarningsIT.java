@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
-import io.concordkv.tls.IssuedCertificate;
+import io.concordkv.tls.context.IssuedCertificate;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -2,8 +2,8 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.crypt.KeyUsage;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.cipher.KeyUsage;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.cli.cluster.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.tls.context.TlsContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;

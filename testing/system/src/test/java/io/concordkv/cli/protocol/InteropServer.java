@@ -7,7 +7,7 @@ import io.concordkv.edge.arrival.ArrivalMemory;
 import io.concordkv.edge.call.UnknownMethods;
 import io.concordkv.server.grpc.GrpcConnection;
 import io.concordkv.server.grpc.GrpcService;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;

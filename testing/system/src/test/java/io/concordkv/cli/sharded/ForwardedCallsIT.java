@@ -12,7 +12,7 @@ import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.ShardState;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;

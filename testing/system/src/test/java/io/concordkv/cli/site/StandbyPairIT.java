@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.cipher.EncryptionKey;
 import io.concordkv.base.crypt.Encryption;
-import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;

@@ -7,7 +7,7 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;

@@ -8,7 +8,7 @@ import com.sun.net.httpserver.HttpsServer;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.testkit.ForwardProxy;
-import io.concordkv.tls.IssuedCertificate;
+import io.concordkv.tls.context.IssuedCertificate;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -23,7 +23,7 @@ import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.WatchesRequest;
 import io.concordkv.proto.v1.Write;
-import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.context.TlsContext;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;

@@ -1,6 +1,6 @@
 package io.concordkv.storage.engine.bplustree;
 
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

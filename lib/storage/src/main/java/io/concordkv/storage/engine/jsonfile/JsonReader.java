@@ -2,7 +2,7 @@ package io.concordkv.storage.engine.jsonfile;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.concordkv.storage.engine.jsonfile;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;

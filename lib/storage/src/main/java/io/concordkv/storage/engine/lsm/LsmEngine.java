@@ -10,7 +10,6 @@ import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.EngineMetrics;
 import io.concordkv.storage.engine.EngineSizes;
-import io.concordkv.storage.engine.Intake;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.Replacement;
@@ -19,6 +18,8 @@ import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteAhead;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.budget.ResizableEngine;
+import io.concordkv.storage.engine.ingest.IngestingEngine;
+import io.concordkv.storage.engine.ingest.Intake;
 import io.concordkv.storage.engine.lsm.compaction.Compaction;
 import io.concordkv.storage.engine.lsm.compaction.CompactionScheduler;
 import io.concordkv.storage.engine.lsm.compaction.ReclaimPlan;
@@ -67,7 +68,7 @@ import org.jspecify.annotations.Nullable;
 /// - A file is deleted only if neither the manifest nor a view refers to it.
 /// - All state belongs to the event loop. Workers get immutable input, and their results are posted
 ///   to the loop.
-public final class LsmEngine implements Engine, ResizableEngine {
+public final class LsmEngine implements Engine, ResizableEngine, IngestingEngine {
   final Env env;
   final LsmOptions options;
   final TableStore store;

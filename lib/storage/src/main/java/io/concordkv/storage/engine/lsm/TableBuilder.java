@@ -12,9 +12,9 @@ import io.concordkv.storage.engine.lsm.table.TableWriter;
 import org.jspecify.annotations.Nullable;
 
 /// Writes sorted pairs to a file outside of any store, for a fast import
-/// ([io.concordkv.storage.engine.Engine#intake]) without log, memtable or compaction. The file is a
-/// table (docs/formats/sstable.md) with an id that no store assigns. An import refuses unfinished
-/// files.
+/// ([io.concordkv.storage.engine.ingest.IngestingEngine#intake]) without log, memtable or
+/// compaction. The file is a table (docs/formats/sstable.md) with an id that no store assigns. An
+/// import refuses unfinished files.
 ///
 /// Used by one thread at a time.
 public final class TableBuilder implements AutoCloseable {

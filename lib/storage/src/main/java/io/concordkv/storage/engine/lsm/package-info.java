@@ -1,6 +1,6 @@
 /// The engine `lsm`, a log-structured merge-tree.
 ///
-/// This package is internal, except for `TableBuilder`.
+/// This package is internal.
 @NullMarked
 package io.concordkv.storage.engine.lsm;
 

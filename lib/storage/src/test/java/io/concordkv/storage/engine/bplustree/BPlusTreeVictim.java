@@ -1,7 +1,7 @@
 package io.concordkv.storage.engine.bplustree;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.storage.engine.WriteBatch;
 import java.nio.file.Path;
 import java.util.Map;

@@ -65,11 +65,12 @@ final class LsmEngineTest extends EngineContract {
         builder.put(key("k150"), Bytes.EMPTY);
         builder.finish();
       }
-      var intake = engine.intake(env.files(), List.of("prepared"));
+      var lsm = (LsmEngine) engine;
+      var intake = lsm.intake(env.files(), List.of("prepared"));
       while (!intake.step()) {
         // Each call does one step.
       }
-      engine.take(intake, 2, () -> {});
+      lsm.take(intake, 2, () -> {});
       settle();
     });
   }

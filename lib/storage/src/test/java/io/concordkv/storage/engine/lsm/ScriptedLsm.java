@@ -84,11 +84,12 @@ class ScriptedLsm extends ScriptedEngine {
       }
       builder.finish();
     }
-    var intake = engine.intake(env().files(), List.of(path));
+    var lsm = (LsmEngine) engine;
+    var intake = lsm.intake(env().files(), List.of(path));
     while (!intake.step()) {
       // Each call does one step.
     }
     long number = next(content);
-    await(done -> engine.take(intake, number, done));
+    await(done -> lsm.take(intake, number, done));
   }
 }

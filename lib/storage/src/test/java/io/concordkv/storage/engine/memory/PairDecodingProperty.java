@@ -3,9 +3,9 @@ package io.concordkv.storage.engine.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.Engines;
 import io.concordkv.storage.engine.Findings;

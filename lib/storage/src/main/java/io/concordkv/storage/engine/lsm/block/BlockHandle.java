@@ -1,7 +1,7 @@
 package io.concordkv.storage.engine.lsm.block;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 
 /// The location of a block in a file.
 ///

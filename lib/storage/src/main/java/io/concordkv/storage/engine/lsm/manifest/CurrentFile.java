@@ -2,7 +2,7 @@ package io.concordkv.storage.engine.lsm.manifest;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import io.concordkv.base.env.FileSystem;
 import java.nio.ByteBuffer;
 

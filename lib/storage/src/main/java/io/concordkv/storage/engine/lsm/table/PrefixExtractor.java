@@ -1,9 +1,9 @@
 package io.concordkv.storage.engine.lsm.table;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.storage.engine.KeyRange;
 import org.jspecify.annotations.Nullable;
 

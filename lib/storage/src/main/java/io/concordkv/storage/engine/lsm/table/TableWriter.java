@@ -1,9 +1,9 @@
 package io.concordkv.storage.engine.lsm.table;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.lsm.block.Block;
 import io.concordkv.storage.engine.lsm.block.BlockCodec;

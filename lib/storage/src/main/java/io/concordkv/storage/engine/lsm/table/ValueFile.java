@@ -1,7 +1,7 @@
 package io.concordkv.storage.engine.lsm.table;
 
-import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.lsm.block.BlockCodec;
 import io.concordkv.storage.engine.lsm.block.BlockHandle;

@@ -1,8 +1,8 @@
 package io.concordkv.storage.engine.lsm.table;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.StoredFile;
 import io.concordkv.storage.engine.lsm.block.BlockCodec;
 import io.concordkv.storage.engine.lsm.block.BlockHandle;

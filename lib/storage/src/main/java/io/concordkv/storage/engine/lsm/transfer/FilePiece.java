@@ -1,8 +1,8 @@
 package io.concordkv.storage.engine.lsm.transfer;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 
 /// A piece of a file in transfer.
 ///

@@ -2,7 +2,7 @@ package io.concordkv.storage.engine.lsm.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.Crc32c;
+import io.concordkv.base.codec.Crc32c;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Locale;

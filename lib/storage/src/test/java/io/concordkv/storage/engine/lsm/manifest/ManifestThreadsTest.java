@@ -3,7 +3,7 @@ package io.concordkv.storage.engine.lsm.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.concordkv.storage.engine.lsm.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.lsm.block.BlockCodec;

@@ -3,7 +3,7 @@ package io.concordkv.storage.engine.lsm.table;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.real.RealEnv;
 import io.concordkv.storage.engine.lsm.block.BlockCodec;
 import io.concordkv.storage.engine.lsm.block.Compression;
 import io.concordkv.storage.engine.run.ValueReference;

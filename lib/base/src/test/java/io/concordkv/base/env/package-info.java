@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.base.env;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.base.real;
+
+import org.jspecify.annotations.NullMarked;

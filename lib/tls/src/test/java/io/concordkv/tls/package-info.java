@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.tls;
-
-import org.jspecify.annotations.NullMarked;

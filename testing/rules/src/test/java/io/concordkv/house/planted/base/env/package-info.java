@@ -1,5 +1,0 @@
-/// A room with broken rules, for the test of the rules.
-@NullMarked
-package io.concordkv.house.planted.base.env;
-
-import org.jspecify.annotations.NullMarked;
