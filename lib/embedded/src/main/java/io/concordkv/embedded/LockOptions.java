@@ -8,25 +8,23 @@ import io.concordkv.embedded.lock.DeadlockPolicy;
 import io.concordkv.embedded.lock.LockConfig;
 import io.concordkv.embedded.store.OptionRange;
 import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/// How pessimistic transactions lock. The constructor throws a [ConcordException] with
-/// [ErrorCode#BAD_SETTING] and the valid range for a value out of range.
-///
-/// @param timeout how long a transaction or a write waits for a lock before it fails with a
-///   [LockTimeoutException]. The time starts again whenever the lock passes to an earlier waiter
-/// @param deadlocks the policy for transactions that wait for each other
-/// @param ofOne the number of locks that one transaction can hold; a range counts as one, and
-///   ranges that touch are merged
-/// @param inAll the number of locks that all transactions together can hold
-public record LockOptions(Duration timeout, Deadlocks deadlocks, int ofOne, int inAll) {
+/// The immutable options for the locks of pessimistic transactions. Start with [#DEFAULT]; each
+/// `with` method returns a modified copy. For a value out of range, it throws a [ConcordException]
+/// with [ErrorCode#BAD_SETTING] and the valid range.
+public final class LockOptions {
   /// A timeout of 5 seconds, and deadlock detection.
   public static final LockOptions DEFAULT =
       new LockOptions(Duration.ofSeconds(5), Deadlocks.DETECT, 100_000, 1_000_000);
 
-  /// Validates the options.
-  ///
-  /// @throws ConcordException if a value is outside the range that its `with` method states
-  public LockOptions {
+  private final Duration timeout;
+  private final Deadlocks deadlocks;
+  private final int ofOne;
+  private final int inAll;
+
+  private LockOptions(Duration timeout, Deadlocks deadlocks, int ofOne, int inAll) {
     requireNonNull(timeout, "timeout");
     requireNonNull(deadlocks, "deadlocks");
     if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofHours(1)) > 0) {
@@ -35,6 +33,10 @@ public record LockOptions(Duration timeout, Deadlocks deadlocks, int ofOne, int 
     }
     OptionRange.check("locks-of-one", ofOne, 1, 100_000_000);
     OptionRange.check("locks-in-all", inAll, 1, 100_000_000);
+    this.timeout = timeout;
+    this.deadlocks = deadlocks;
+    this.ofOne = ofOne;
+    this.inAll = inAll;
   }
 
   /// These options for the store's loop.
@@ -62,5 +64,46 @@ public record LockOptions(Duration timeout, Deadlocks deadlocks, int ofOne, int 
   /// 100,000,000. The defaults are 100,000 and 1,000,000.
   public LockOptions withLimits(int locksOfOne, int locksInAll) {
     return new LockOptions(timeout, deadlocks, locksOfOne, locksInAll);
+  }
+
+  /// How long a transaction or a write waits for a lock before it fails with a
+  /// [LockTimeoutException]. The time starts again whenever the lock passes to an earlier waiter.
+  public Duration timeout() {
+    return timeout;
+  }
+
+  /// The policy for transactions that wait for each other.
+  public Deadlocks deadlocks() {
+    return deadlocks;
+  }
+
+  /// The number of locks that one transaction can hold. A range counts as one, and ranges that
+  /// touch are merged.
+  public int ofOne() {
+    return ofOne;
+  }
+
+  /// The number of locks that all transactions together can hold.
+  public int inAll() {
+    return inAll;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof LockOptions that && asList().equals(that.asList());
+  }
+
+  @Override
+  public int hashCode() {
+    return asList().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return "LockOptions" + asList();
+  }
+
+  private List<?> asList() {
+    return List.of(timeout, deadlocks, ofOne, inAll);
   }
 }

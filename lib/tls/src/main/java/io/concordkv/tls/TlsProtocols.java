@@ -5,15 +5,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
-/// The permitted versions and cipher suites of TLS.
-///
-/// @param versions names of Java, as `TLSv1.3`
-/// @param cipherSuites standard names; empty: the default of Java
-public record TlsProtocols(List<String> versions, List<String> cipherSuites) {
+/// The immutable set of permitted versions and cipher suites of TLS. Start with [#DEFAULT]; each
+/// `with` method returns a modified copy. [#of] converts the settings of etcd.
+public final class TlsProtocols {
   private static final String TLS_12 = "TLSv1.2";
   private static final String TLS_13 = "TLSv1.3";
 
+  /// TLS 1.3 and 1.2, with the default cipher suites of Java.
   public static final TlsProtocols DEFAULT = new TlsProtocols(List.of(TLS_13, TLS_12), List.of());
 
   /// As in Go, these are always permitted with TLS 1.3.
@@ -34,10 +34,12 @@ public record TlsProtocols(List<String> versions, List<String> cipherSuites) {
           "TLS_RSA_WITH_AES_256_GCM_SHA384",
           "TLS_RSA_WITH_RC4_128_SHA");
 
-  /// Copies the lists without checking the names; [#of] checks them.
-  public TlsProtocols {
-    versions = List.copyOf(versions);
-    cipherSuites = List.copyOf(cipherSuites);
+  private final List<String> versions;
+  private final List<String> cipherSuites;
+
+  private TlsProtocols(List<String> versions, List<String> cipherSuites) {
+    this.versions = List.copyOf(versions);
+    this.cipherSuites = List.copyOf(cipherSuites);
   }
 
   /// Converts the settings of etcd: versions as `TLS1.2`, and Go's names of cipher suites. An empty
@@ -112,5 +114,46 @@ public record TlsProtocols(List<String> versions, List<String> cipherSuites) {
     } catch (NoSuchAlgorithmException e) {
       throw new TlsException("this Java has no TLS: " + e.getMessage(), e);
     }
+  }
+
+  /// Returns a copy that permits only these versions. They have Java's names, such as `TLSv1.3`,
+  /// which the TLS provider checks when the settings are used.
+  public TlsProtocols withVersions(List<String> versions) {
+    return new TlsProtocols(versions, cipherSuites);
+  }
+
+  /// Returns a copy that permits only these cipher suites, or those of Java for an empty list. They
+  /// have their standard names, which the TLS provider checks when the settings are used.
+  public TlsProtocols withCipherSuites(List<String> cipherSuites) {
+    return new TlsProtocols(versions, cipherSuites);
+  }
+
+  /// The permitted versions, with Java's names.
+  public List<String> versions() {
+    return versions;
+  }
+
+  /// The permitted cipher suites, or an empty list for the default of Java.
+  public List<String> cipherSuites() {
+    return cipherSuites;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof TlsProtocols that && asList().equals(that.asList());
+  }
+
+  @Override
+  public int hashCode() {
+    return asList().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return "TlsProtocols" + asList();
+  }
+
+  private List<?> asList() {
+    return List.of(versions, cipherSuites);
   }
 }

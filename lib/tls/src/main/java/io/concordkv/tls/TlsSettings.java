@@ -1,38 +1,44 @@
 package io.concordkv.tls;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/// The files and rules of one side of TLS connections. Empty texts and lists mean: not set.
-///
-/// @param certFile PEM file with the own certificate and its chain
-/// @param keyFile PEM file with the key of the own certificate
-/// @param authoritiesFile PEM file with the authorities that the other side may have its
-///   certificate from; empty: those that the machine trusts
-/// @param revocationFile file with revoked certificates, PEM or DER
-/// @param allowedNames common names, one of which the other side must have
-/// @param allowedHosts host names or addresses, one of which its certificate must be for
-/// @param addressChecked whether the certificate of a client must fit the address that it connects
-///   from
-/// @param verified whether a client checks the certificate of the server at all
-/// @param protocols versions and cipher suites
-public record TlsSettings(
-    String certFile,
-    String keyFile,
-    String authoritiesFile,
-    String revocationFile,
-    List<String> allowedNames,
-    List<String> allowedHosts,
-    boolean addressChecked,
-    boolean verified,
-    TlsProtocols protocols) {
+/// The immutable files and rules of one side of TLS connections. Start with [#DEFAULT]; each `with`
+/// method returns a modified copy. No file is read until the settings are used.
+public final class TlsSettings {
   /// No files: a client that trusts the authorities of its machine.
   public static final TlsSettings DEFAULT =
       new TlsSettings("", "", "", "", List.of(), List.of(), false, true, TlsProtocols.DEFAULT);
 
-  /// Copies the lists. No file is read until the settings are used.
-  public TlsSettings {
-    allowedNames = List.copyOf(allowedNames);
-    allowedHosts = List.copyOf(allowedHosts);
+  private final String certFile;
+  private final String keyFile;
+  private final String authoritiesFile;
+  private final String revocationFile;
+  private final List<String> allowedNames;
+  private final List<String> allowedHosts;
+  private final boolean addressChecked;
+  private final boolean verified;
+  private final TlsProtocols protocols;
+
+  private TlsSettings(
+      String certFile,
+      String keyFile,
+      String authoritiesFile,
+      String revocationFile,
+      List<String> allowedNames,
+      List<String> allowedHosts,
+      boolean addressChecked,
+      boolean verified,
+      TlsProtocols protocols) {
+    this.certFile = certFile;
+    this.keyFile = keyFile;
+    this.authoritiesFile = authoritiesFile;
+    this.revocationFile = revocationFile;
+    this.allowedNames = List.copyOf(allowedNames);
+    this.allowedHosts = List.copyOf(allowedHosts);
+    this.addressChecked = addressChecked;
+    this.verified = verified;
+    this.protocols = protocols;
   }
 
   /// Returns a copy that presents this certificate chain, as mutual TLS requires. Both files are
@@ -80,7 +86,8 @@ public record TlsSettings(
     return withRules(allowedNames, allowedHosts, addressChecked, verified, protocols);
   }
 
-  /// Accepts every server certificate. For tests, and for certificates that a server made itself.
+  /// Returns a copy that accepts every server certificate. It is for tests, and for certificates
+  /// that a server made itself.
   public TlsSettings withoutVerification() {
     return withRules(allowedNames, allowedHosts, addressChecked, false, protocols);
   }
@@ -97,6 +104,80 @@ public record TlsSettings(
       boolean verified,
       TlsProtocols protocols) {
     return new TlsSettings(
+        certFile,
+        keyFile,
+        authoritiesFile,
+        revocationFile,
+        allowedNames,
+        allowedHosts,
+        addressChecked,
+        verified,
+        protocols);
+  }
+
+  /// The PEM file with this side's certificate and its chain, or an empty string if it has none.
+  public String certFile() {
+    return certFile;
+  }
+
+  /// The PEM file with the key of this side's certificate, or an empty string if it has none.
+  public String keyFile() {
+    return keyFile;
+  }
+
+  /// The PEM file with the trusted CAs, or an empty string for those of the system.
+  public String authoritiesFile() {
+    return authoritiesFile;
+  }
+
+  /// The PEM or DER file with revoked certificates, or an empty string if there is none.
+  public String revocationFile() {
+    return revocationFile;
+  }
+
+  /// The common names, one of which the peer must have. An empty list sets no restriction.
+  public List<String> allowedNames() {
+    return allowedNames;
+  }
+
+  /// The host names or addresses, one of which the peer's certificate must name. An empty list sets
+  /// no restriction.
+  public List<String> allowedHosts() {
+    return allowedHosts;
+  }
+
+  /// Whether the certificate of a client must name the address that it connects from.
+  public boolean addressChecked() {
+    return addressChecked;
+  }
+
+  /// Whether a client verifies the certificate of the server.
+  public boolean verified() {
+    return verified;
+  }
+
+  /// The permitted versions and cipher suites.
+  public TlsProtocols protocols() {
+    return protocols;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof TlsSettings that && asList().equals(that.asList());
+  }
+
+  @Override
+  public int hashCode() {
+    return asList().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return "TlsSettings" + asList();
+  }
+
+  private List<?> asList() {
+    return List.of(
         certFile,
         keyFile,
         authoritiesFile,

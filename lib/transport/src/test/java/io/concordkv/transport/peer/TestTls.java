@@ -16,7 +16,9 @@ import java.util.List;
 public final class TestTls implements PeerTls {
   /// AES is slow until the optimizing compiler has seen it, which a busy machine delays.
   private static final TlsProtocols FAST =
-      new TlsProtocols(List.of("TLSv1.3"), List.of("TLS_CHACHA20_POLY1305_SHA256"));
+      TlsProtocols.DEFAULT
+          .withVersions(List.of("TLSv1.3"))
+          .withCipherSuites(List.of("TLS_CHACHA20_POLY1305_SHA256"));
 
   public static final TestTls ALL = new TestTls();
 
