@@ -55,7 +55,7 @@ public final class ConcordClient implements AutoCloseable {
     this.maintenance = new MaintenanceClient(calls);
     this.auth = new AuthClient(calls);
     this.keyspaces = new KeyspaceClient(calls);
-    this.requests = new TransactionRequests(calls);
+    this.requests = TransactionRequests.of(calls);
     this.transactions = new StoreTransactions(calls.options().callTimeout(), calls::aborted);
     this.placement = new PlacementClient(calls);
     this.inspection = new InspectionClient(calls::leaderless);

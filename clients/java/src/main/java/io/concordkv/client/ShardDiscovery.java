@@ -106,8 +106,8 @@ final class ShardDiscovery {
   ///
   /// @param routes by the id of the shard, created when they are needed
   record Known(Keyspace keyspace, ShardTable table, Map<Long, ShardRoute> routes) {
-    Known(Keyspace keyspace) {
-      this(keyspace, new ShardTable(keyspace), new ConcurrentHashMap<>());
+    static Known of(Keyspace keyspace) {
+      return new Known(keyspace, new ShardTable(keyspace), new ConcurrentHashMap<>());
     }
   }
 
@@ -461,7 +461,7 @@ final class ShardDiscovery {
     hints.keySet().removeAll(hintless);
     hintless.clear();
     // New routes begin with the leaders again, even if calls had moved on from them.
-    var next = new Known(keyspace);
+    var next = Known.of(keyspace);
     known = next;
     return next;
   }

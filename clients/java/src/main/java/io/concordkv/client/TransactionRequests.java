@@ -33,8 +33,9 @@ record TransactionRequests(
   /// A longer timeout would overflow the clock.
   private static final Duration MAX_TIMEOUT = Duration.ofDays(36_500);
 
-  TransactionRequests(CallRouter calls) {
-    this(calls, new StoreClient(calls), MAX_TIMEOUT, null);
+  /// Returns the requests of a transaction without a deadline or an idempotency key.
+  static TransactionRequests of(CallRouter calls) {
+    return new TransactionRequests(calls, new StoreClient(calls), MAX_TIMEOUT, null);
   }
 
   /// Returns the requests of a transaction that starts now, and has a deadline.

@@ -133,7 +133,7 @@ final class TransactionRequestsTest {
                     .withUser("ann", "secret")
                     .withUserOf("other", "bob", "secret"),
                 unchanged -> {})) {
-      var requests = new TransactionRequests(calls);
+      var requests = TransactionRequests.of(calls);
       assertThat(requests.grant("other", 60)).isEqualTo(60);
       assertThat(requests.sharded()).isFalse();
       assertThat(requests.grant("", 5)).isEqualTo(5);

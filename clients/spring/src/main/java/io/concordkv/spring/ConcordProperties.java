@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 
@@ -16,7 +15,8 @@ import org.springframework.boot.convert.DurationUnit;
 /// @param sslBundle the name of an SSL bundle. With it, endpoints without a scheme use TLS
 /// @param timeout the limit of a call with all its attempts
 /// @param proxy an HTTP proxy as `http://host:port`, or `none`
-/// @param memberRefresh the period in which the endpoints follow the members; 0: never
+/// @param memberRefresh the period in which the endpoints follow the members, or 0 for fixed
+///   endpoints
 
 @ConfigurationProperties("concord")
 public record ConcordProperties(
@@ -29,22 +29,6 @@ public record ConcordProperties(
     @DefaultValue("5s") @DurationUnit(ChronoUnit.SECONDS) Duration timeout,
     @DefaultValue("") String proxy,
     @DefaultValue("0") @DurationUnit(ChronoUnit.SECONDS) Duration memberRefresh) {
-  /// Binds the `concord.*` properties. [ClientConnector] validates them.
-  @ConstructorBinding
-  public ConcordProperties {}
-
-  /// Properties without a proxy, and with fixed endpoints.
-  public ConcordProperties(
-      List<String> endpoints,
-      String keyspace,
-      String user,
-      String password,
-      String passwordFile,
-      String sslBundle,
-      Duration timeout) {
-    this(endpoints, keyspace, user, password, passwordFile, sslBundle, timeout, "", Duration.ZERO);
-  }
-
   @Override
   public String toString() {
     return "ConcordProperties" + endpoints;

@@ -102,7 +102,7 @@ public final class ConcordDb implements AutoCloseable {
     calls = runtime.calls();
     latest = runtime.views().latest;
     exclusive = new ExclusiveCalls(runtime);
-    meters = new CallMeters(env.clock());
+    meters = CallMeters.of(env.clock());
     commits = new CommitCalls(runtime, meters);
     transactions =
         new TransactionRunner(this, calls, runtime.views().openTransactions, options.attempts());

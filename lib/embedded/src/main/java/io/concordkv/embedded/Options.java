@@ -137,9 +137,9 @@ public final class Options {
 
   private static StoreConfig.SyncPolicy syncPolicy(Durability durability) {
     return switch (durability) {
-      case Durability.EveryWrite _ -> new StoreConfig.SyncPolicy(true, null);
-      case Durability.Grouped _ -> new StoreConfig.SyncPolicy(false, null);
-      case Durability.Interval(var every) -> new StoreConfig.SyncPolicy(false, every);
+      case Durability.EveryWrite _ -> new StoreConfig.SyncPolicy(true, null, false);
+      case Durability.Grouped _ -> new StoreConfig.SyncPolicy(false, null, false);
+      case Durability.Interval(var every) -> new StoreConfig.SyncPolicy(false, every, false);
       case Durability.Written(var every) -> new StoreConfig.SyncPolicy(false, every, true);
     };
   }

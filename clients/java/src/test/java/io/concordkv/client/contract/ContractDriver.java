@@ -71,12 +71,13 @@ public final class ContractDriver {
       Consumer<ByteString> proclaim,
       Runnable release)
       implements Guarded, AutoCloseable {
-    Hold(HeldLock lock) {
-      this(lock::held, lock.lost(), lock.fencingToken(), lock.guard(), value -> {}, lock::close);
+    static Hold of(HeldLock lock) {
+      return new Hold(
+          lock::held, lock.lost(), lock.fencingToken(), lock.guard(), value -> {}, lock::close);
     }
 
-    Hold(Leadership leader) {
-      this(
+    static Hold of(Leadership leader) {
+      return new Hold(
           leader::held,
           leader.lost(),
           leader.fencingToken(),
@@ -232,7 +233,7 @@ public final class ContractDriver {
       case "lock" ->
           keep(
               words[2],
-              won(locks.tryAcquire(words[3], seconds(words[4]), millis(words[5])).map(Hold::new)));
+              won(locks.tryAcquire(words[3], seconds(words[4]), millis(words[5])).map(Hold::of)));
       case "campaign" ->
           keep(
               words[2],
@@ -243,9 +244,9 @@ public final class ContractDriver {
                           ByteString.copyFromUtf8(words[4]),
                           seconds(words[5]),
                           millis(words[6]))
-                      .map(Hold::new)));
+                      .map(Hold::of)));
       case "queue" ->
-          keep(words[2], start(() -> new Hold(locks.acquire(words[3], seconds(words[4])))));
+          keep(words[2], start(() -> Hold.of(locks.acquire(words[3], seconds(words[4])))));
       case "guarded" -> {
         var guard = ((Hold) Objects.requireNonNull(handles.get(words[2]))).guard();
         yield client.kv().txn(new KvBatch().ifTrue(guard).put(words[3], words[4])).getSucceeded();

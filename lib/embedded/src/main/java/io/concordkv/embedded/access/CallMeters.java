@@ -13,8 +13,8 @@ import java.util.List;
 /// @param commit commits of transactions, up to the reply
 public record CallMeters(
     CallMeter get, CallMeter getAll, CallMeter scan, CallMeter write, CallMeter commit) {
-  public CallMeters(Clock clock) {
-    this(
+  public static CallMeters of(Clock clock) {
+    return new CallMeters(
         new CallMeter("get", clock),
         new CallMeter("getAll", clock),
         new CallMeter("scan", clock),

@@ -27,12 +27,6 @@ public record PendingCommit(
     Consumer<Outcome> reply) {
   public static final long NO_TRANSACTION = 0;
 
-  /// A commit without entries of named maps.
-  public PendingCommit(
-      WriteBatch batch, ValidationSet validation, long transaction, Consumer<Outcome> reply) {
-    this(batch, validation, transaction, Map.of(), reply);
-  }
-
   /// The rejection of a batch with more than `maxBytes` bytes; null if it is not larger.
   public @Nullable Outcome rejectionIfLarger(int maxBytes) {
     if (logBytes() <= maxBytes) {

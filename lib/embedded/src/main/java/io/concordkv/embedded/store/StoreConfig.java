@@ -41,10 +41,6 @@ public record StoreConfig(
   /// @param writesFirst with an interval: whether commits are written to the log's file before they
   ///   are acknowledged
   public record SyncPolicy(boolean eachCommit, @Nullable Duration interval, boolean writesFirst) {
-    public SyncPolicy(boolean eachCommit, @Nullable Duration interval) {
-      this(eachCommit, interval, false);
-    }
-
     /// Whether acknowledged commits may exist only in the process.
     boolean buffers() {
       return interval != null && !writesFirst;

@@ -57,8 +57,8 @@ final class EveryMethodTest {
 
   /// An object of the API, with the transaction or snapshot that it belongs to.
   private record Subject(Class<?> type, AutoCloseable target, AutoCloseable owner) {
-    Subject(Class<?> type, AutoCloseable target) {
-      this(type, target, target);
+    static Subject of(Class<?> type, AutoCloseable target) {
+      return new Subject(type, target, target);
     }
   }
 
@@ -74,8 +74,8 @@ final class EveryMethodTest {
 
   private static List<Supplier<Subject>> readersAndTransactions(ConcordDb db) {
     var all = new ArrayList<Supplier<Subject>>();
-    all.add(() -> new Subject(Snapshot.class, db.snapshot()));
-    all.add(() -> new Subject(Cursor.class, positioned(db.scan(KeyRange.ALL, Order.ASCENDING))));
+    all.add(() -> Subject.of(Snapshot.class, db.snapshot()));
+    all.add(() -> Subject.of(Cursor.class, positioned(db.scan(KeyRange.ALL, Order.ASCENDING))));
     all.add(() -> {
       var snapshot = db.snapshot();
       var cursor = positioned(snapshot.scan(KeyRange.ALL, Order.DESCENDING));
@@ -83,7 +83,7 @@ final class EveryMethodTest {
     });
     for (var control : Control.values()) {
       for (var isolation : Isolation.values()) {
-        all.add(() -> new Subject(Transaction.class, db.begin(isolation, control)));
+        all.add(() -> Subject.of(Transaction.class, db.begin(isolation, control)));
         all.add(() -> {
           var tx = db.begin(isolation, control);
           return new Subject(Cursor.class, positioned(tx.scan(KeyRange.ALL, Order.ASCENDING)), tx);

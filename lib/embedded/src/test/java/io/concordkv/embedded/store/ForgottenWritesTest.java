@@ -18,6 +18,7 @@ import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +33,9 @@ final class ForgottenWritesTest {
   private Outcome commit(ValidationSet validation) {
     var outcomes = new ArrayList<Outcome>();
     var batch = new WriteBatch().put(Bytes.of("written"), Bytes.EMPTY);
-    store.submit(new PendingCommit(batch, validation, PendingCommit.NO_TRANSACTION, outcomes::add));
+    store.submit(
+        new PendingCommit(
+            batch, validation, PendingCommit.NO_TRANSACTION, Map.of(), outcomes::add));
     simulation.runUntil(() -> !outcomes.isEmpty(), Duration.ofMinutes(1));
     return outcomes.getFirst();
   }

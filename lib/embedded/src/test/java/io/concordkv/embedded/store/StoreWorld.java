@@ -224,7 +224,7 @@ public final class StoreWorld implements ViewPublisher {
 
   public void submit(
       WriteBatch batch, ValidationSet validation, long transaction, Consumer<Outcome> reply) {
-    store().submit(new PendingCommit(batch, validation, transaction, reply));
+    store().submit(new PendingCommit(batch, validation, transaction, Map.of(), reply));
   }
 
   public void lock(long transaction, LockScope scope, Consumer<Outcome> reply) {

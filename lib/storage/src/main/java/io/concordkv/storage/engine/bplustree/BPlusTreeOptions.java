@@ -28,26 +28,7 @@ public record BPlusTreeOptions(
   static final int MAX_ORDER = 1000;
 
   public static final BPlusTreeOptions DEFAULT =
-      new BPlusTreeOptions(4096, 8, 4, 32 << 20, 4, 64 << 20).withOrder(100);
-
-  /// With the default memtable layout and no limit by order.
-  public BPlusTreeOptions(
-      int unitBytes,
-      int maxLeafUnits,
-      int branchUnits,
-      long deltaBytes,
-      int maxDeltas,
-      long cacheBytes) {
-    this(
-        unitBytes,
-        maxLeafUnits,
-        branchUnits,
-        MAX_ORDER,
-        deltaBytes,
-        maxDeltas,
-        cacheBytes,
-        MemtableLayout.DEFAULT);
-  }
+      new BPlusTreeOptions(4096, 8, 4, 100, 32 << 20, 4, 64 << 20, MemtableLayout.DEFAULT);
 
   public BPlusTreeOptions {
     Check.that(

@@ -30,7 +30,7 @@ public final class LsmDirectory {
   public static LsmEngine open(Env env, String directory, LsmOptions options) {
     var cache = options.cache();
     var caches =
-        new TableCaches(
+        TableCaches.withOwnSlots(
             new BlockCache(cache.blockBytes()), TableFileCache.eager(cache.openTables()));
     var found = LsmRecovery.of(env, directory, options, caches, true);
     return new LsmEngine(env, options, found);

@@ -16,8 +16,9 @@ import io.concordkv.storage.engine.Cursor;
 public record ValueReference(long file, long offset, int length, int valueBytes, Bytes head) {
   private static final int MOST_BYTES = 30 + Cursor.HEAD_BYTES;
 
-  public ValueReference(long file, long offset, int length) {
-    this(file, offset, length, -1, Bytes.EMPTY);
+  /// A reference that has only the location of the value, as stored by format 5 or earlier.
+  public static ValueReference withoutHead(long file, long offset, int length) {
+    return new ValueReference(file, offset, length, -1, Bytes.EMPTY);
   }
 
   public boolean hasHead() {
@@ -45,7 +46,7 @@ public record ValueReference(long file, long offset, int length, int valueBytes,
     long offset = in.varint();
     int length = (int) in.varint();
     if (in.remaining() == 0) {
-      return new ValueReference(file, offset, length);
+      return ValueReference.withoutHead(file, offset, length);
     }
     int valueBytes = (int) in.varint();
     if (in.remaining() != Math.min(valueBytes, Cursor.HEAD_BYTES)) {

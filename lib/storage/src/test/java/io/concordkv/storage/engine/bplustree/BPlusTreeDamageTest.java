@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 final class BPlusTreeDamageTest {
   private static final String DIRECTORY = "engine";
   private static final BPlusTreeOptions OPTIONS =
-      new BPlusTreeOptions(256, 2, 1, 1 << 20, 3, 64 << 10);
+      TinyTrees.options(256, 2, 1, 1 << 20, 3, 64 << 10);
 
   private final Simulation simulation = new Simulation(3);
   private final SimDisk disk = simulation.disk("n1");

@@ -188,7 +188,7 @@ final class BPlusTreeEngineTest extends EngineContract {
   void leaves_grow_with_their_pairs() {
     engine.close();
     settle();
-    var options = new BPlusTreeOptions(512, 8, 4, 1 << 20, 3, 1 << 20);
+    var options = TinyTrees.options(512, 8, 4, 1 << 20, 3, 1 << 20);
     for (int length : new int[] {10, 100, 300, 900, 5000}) {
       var directory = "of-" + length;
       var tree = BPlusTreeEngine.open(env, directory, options);

@@ -15,8 +15,7 @@ import org.junit.jupiter.api.Test;
 /// The engine writes exactly the example in docs/formats. Files of released versions stay readable
 /// only if this never changes.
 final class BPlusTreeFormatTest {
-  private static final BPlusTreeOptions OPTIONS =
-      new BPlusTreeOptions(128, 1, 1, 1 << 20, 1, 1 << 20);
+  private static final BPlusTreeOptions OPTIONS = TinyTrees.options(128, 1, 1, 1 << 20, 1, 1 << 20);
 
   private final Simulation simulation = new Simulation(1);
   private final SimEnv env = simulation.env("n1");

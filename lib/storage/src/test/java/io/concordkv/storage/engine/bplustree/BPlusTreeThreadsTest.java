@@ -32,7 +32,7 @@ final class BPlusTreeThreadsTest {
     var failures = new ConcurrentLinkedQueue<Throwable>();
     try (var env = RealEnv.open(directory, "threads", failures::add);
         var readers = Executors.newFixedThreadPool(READERS)) {
-      var options = new BPlusTreeOptions(512, 2, 2, 64 << 10, 2, 32 << 10);
+      var options = TinyTrees.options(512, 2, 2, 64 << 10, 2, 32 << 10);
       var engine = onLoop(env, () -> BPlusTreeEngine.open(env, "engine", options));
       var reads = new ArrayList<CompletableFuture<Long>>();
       for (int batch = 1; batch <= BATCHES; batch++) {

@@ -27,7 +27,7 @@ final class BPlusTreeVictim {
   }
 
   static BPlusTreeOptions options() {
-    return new BPlusTreeOptions(512, 4, 2, 32 << 10, 3, 64 << 10);
+    return TinyTrees.options(512, 4, 2, 32 << 10, 3, 64 << 10);
   }
 
   /// @param args the directory

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class TreeDecodingProperty {
   private static final String DIRECTORY = "engine";
   private static final BPlusTreeOptions OPTIONS =
-      new BPlusTreeOptions(256, 2, 1, 1 << 20, 3, 64 << 10);
+      TinyTrees.options(256, 2, 1, 1 << 20, 3, 64 << 10);
 
   /// The offsets of the header fields about the tree, and of the checksum.
   private static final int HEAD_FIELDS_AT = 24;

@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /// A tree whose order allows far fewer cells than its pages could hold.
 final class TreeOrderTest extends EngineContract {
-  private static final BPlusTreeOptions ROOMY =
-      new BPlusTreeOptions(4096, 1, 1, 4 << 10, 3, 64 << 10);
+  private static final BPlusTreeOptions ROOMY = TinyTrees.options(4096, 1, 1, 4 << 10, 3, 64 << 10);
   private static final int KEYS = 2000;
 
   private final Simulation simulation = new Simulation(1);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /// A checkpoint drops the pairs of deleted ranges, also in subtrees without another change.
 final class TreeRangeDeletionProperty {
   private static final int KEYS = 400;
-  private static final BPlusTreeOptions OPTIONS = new BPlusTreeOptions(128, 2, 2, 8 << 10, 4, 4096);
+  private static final BPlusTreeOptions OPTIONS = TinyTrees.options(128, 2, 2, 8 << 10, 4, 4096);
 
   @Test
   void the_tree_equals_a_sorted_map() {

@@ -88,7 +88,7 @@ final class FormatTest {
     var files = simulation.env("n1").files();
     files.createDirectories("d");
     var writer =
-        new TableWriter(files, "d", 8, new TableWriter.Settings(1, 1, 0, Compression.NONE));
+        new TableWriter(files, "d", 8, new TableWriter.Settings(1, 1, 0, Compression.NONE, null));
     writer.add(Bytes.of("kiwi"), Bytes.of("green"));
     writer.add(Bytes.of("lemon"), Bytes.of("yellow"));
     var info = writer.finish(6);
@@ -124,7 +124,7 @@ final class FormatTest {
     var bytes = HexFormat.ofDelimiter(" ").parseHex(VERSION_1);
     create("d/0000000000000007.sst", bytes);
     var info =
-        new TableInfo(7, bytes.length, 3, 1, 5, Bytes.of("apple"), Bytes.of("banana"))
+        TableInfo.basic(7, bytes.length, 3, 1, 5, Bytes.of("apple"), Bytes.of("banana"))
             .with(TableExtent.KEYS);
     var files = simulation.env("n1").files();
     var table = Table.open(files, "d", info, new BlockCache(1 << 20));
@@ -156,7 +156,7 @@ final class FormatTest {
     long size = writer.finish();
     assertThat(page("values.md")).contains(block(dump("d/0000000000000008.values")));
 
-    var settings = new TableWriter.Settings(4096, 4096, 0, Compression.NONE);
+    var settings = new TableWriter.Settings(4096, 4096, 0, Compression.NONE, null);
     var table = new TableWriter(files, "d", 9, settings);
     table.refer(Bytes.of("apple"), first);
     table.add(Bytes.of("banana"), Bytes.of("yellow"));
@@ -178,7 +178,7 @@ final class FormatTest {
     var files = simulation.env("n1").files();
     files.createDirectories("f");
     var table =
-        new TableInfo(7, 100, 3, 1, 5, Bytes.of("apple"), Bytes.of("banana"))
+        TableInfo.basic(7, 100, 3, 1, 5, Bytes.of("apple"), Bytes.of("banana"))
             .with(List.of(new ValueFileUsage(8, 100, 34)));
     try (var manifest = Manifest.open(files, "f")) {
       manifest.append(
@@ -228,7 +228,8 @@ final class FormatTest {
     var files = simulation.env("n1").files();
     files.createDirectories("d");
     var writer =
-        new TableWriter(files, "d", 7, new TableWriter.Settings(4096, 4096, 0, Compression.NONE));
+        new TableWriter(
+            files, "d", 7, new TableWriter.Settings(4096, 4096, 0, Compression.NONE, null));
     writer.add(Bytes.of("apple"), Bytes.of("red"));
     writer.add(Bytes.of("apricot"), null);
     writer.add(Bytes.of("banana"), Bytes.of("yellow"));

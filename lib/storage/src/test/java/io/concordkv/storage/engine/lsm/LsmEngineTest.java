@@ -38,7 +38,7 @@ final class LsmEngineTest extends EngineContract {
   @Test
   void table_bounds_do_not_retain_the_buffers_of_their_keys() {
     var message = Bytes.wrap(new byte[1 << 20]);
-    var info = new TableInfo(1, 100, 2, 0, 0, message.slice(0, 16), message.slice(50, 66));
+    var info = TableInfo.basic(1, 100, 2, 0, 0, message.slice(0, 16), message.slice(50, 66));
     assertThat(info.smallest().sharedArray()).hasSize(16);
     assertThat(info.largest().sharedArray()).hasSize(16);
   }

@@ -170,7 +170,7 @@ final class MergeChoiceProperty {
       for (int level : List.of(3, 1, 0, 0)) {
         mark++;
         var values = new ValueFileWriter(files, DIRECTORY, id++, Compression.NONE);
-        var format = new TableWriter.Settings(128, 128, 10, Compression.NONE);
+        var format = new TableWriter.Settings(128, 128, 10, Compression.NONE, null);
         var table = new TableWriter(files, DIRECTORY, id++, format);
         int from = gen.below(KEYS);
         var deleted = new KeyRange(key(from), key(from + 10));

@@ -312,9 +312,9 @@ final class SeparatedValuesTest extends EngineContract {
   void a_prepared_table_that_refers_to_value_files_is_refused() {
     try (var quiet = quiet("")) {
       env.files().createDirectories("prepared");
-      var settings = new TableWriter.Settings(4096, 4096, 0, Compression.NONE);
+      var settings = new TableWriter.Settings(4096, 4096, 0, Compression.NONE, null);
       var writer = TableWriter.prepared(env.files(), "prepared/one", Long.MIN_VALUE | 5, settings);
-      writer.refer(key("a"), new ValueReference(7, 0, 10));
+      writer.refer(key("a"), ValueReference.withoutHead(7, 0, 10));
       var sizes = new TreeMap<Long, Long>();
       sizes.put(7L, 100L);
       assertThat(writer.finish(0, DeletedRanges.NONE, sizes).values()).hasSize(1);

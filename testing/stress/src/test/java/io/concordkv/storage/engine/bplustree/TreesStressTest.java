@@ -6,6 +6,7 @@ import static io.concordkv.stress.Stress.together;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.storage.engine.memtable.Memtable;
+import io.concordkv.storage.engine.memtable.MemtableLayout;
 import io.concordkv.stress.KeptEnv;
 import io.concordkv.stress.Stress;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +15,8 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 final class TreesStressTest {
   /// The cache is too small for a page, so that each read detects an overwritten page in the file.
-  private static final BPlusTreeOptions OPTIONS = new BPlusTreeOptions(4096, 1, 1, 1 << 20, 1, 0);
+  private static final BPlusTreeOptions OPTIONS =
+      new BPlusTreeOptions(4096, 1, 1, 1000, 1 << 20, 1, 0, MemtableLayout.DEFAULT);
 
   /// Classes that read and write pages, and the record of writes since a checkpoint.
   private static final Class<?>[] WHOLE = {

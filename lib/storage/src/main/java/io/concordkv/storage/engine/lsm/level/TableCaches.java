@@ -9,12 +9,12 @@ import io.concordkv.storage.engine.lsm.table.TableFileCache;
 public record TableCaches(
     BlockCache blocks, TableFileCache files, WriterSlots flushes, WriterSlots compactions) {
   /// Caches whose slots are not shared with other engines.
-  public TableCaches(BlockCache blocks, TableFileCache files) {
-    this(blocks, files, new WriterSlots(), new WriterSlots());
+  public static TableCaches withOwnSlots(BlockCache blocks, TableFileCache files) {
+    return new TableCaches(blocks, files, new WriterSlots(), new WriterSlots());
   }
 
   public static TableCaches of(CacheOptions options) {
-    return new TableCaches(
+    return TableCaches.withOwnSlots(
         new BlockCache(options.blockBytes()), new TableFileCache(options.openTables()));
   }
 

@@ -128,7 +128,7 @@ public record ManifestEdit(
   private static Placed readPlaced(ByteReader in, boolean parts) {
     int level = in.u8();
     var table =
-        new TableInfo(
+        TableInfo.basic(
             in.u64(),
             in.varint(),
             in.varint(),

@@ -112,7 +112,8 @@ public final class Table {
 
   private static Table alone(
       FileSystem files, String path, long id, FileCopies copies, ValueFiles values) {
-    var size = new TableInfo(id, files.size(path), 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY).with(copies);
+    var size =
+        TableInfo.basic(id, files.size(path), 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY).with(copies);
     var file = new TableFile(new TableFileCache(1), files, path);
     return opened(file, new BlockCache(0), values, stored -> TableProperties.load(stored, size));
   }

@@ -49,7 +49,7 @@ public record TableInfo(
   }
 
   /// Describes a table without value files and with an unknown extent.
-  public TableInfo(
+  public static TableInfo basic(
       long id,
       long bytes,
       long entries,
@@ -57,7 +57,7 @@ public record TableInfo(
       long mark,
       Bytes smallest,
       Bytes largest) {
-    this(
+    return new TableInfo(
         id,
         bytes,
         entries,

@@ -147,7 +147,7 @@ record TableProperties(
 
   private static TableInfo read(ByteReader in, TableInfo info, int version, List<Part> parts) {
     var read =
-        new TableInfo(
+        TableInfo.basic(
             info.id(), info.bytes(), in.varint(), in.varint(), in.u64(), in.bytes(), in.bytes());
     if (version > TableFormat.WITHOUT_PARTS) {
       parts.addAll(in.list(part -> new Part(part.u8(), handle(part))));

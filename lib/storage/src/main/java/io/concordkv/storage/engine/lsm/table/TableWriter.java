@@ -35,12 +35,7 @@ public final class TableWriter {
       int indexBlockBytes,
       int bloomBitsPerKey,
       Compression compression,
-      @Nullable PrefixExtractor prefixes) {
-    public Settings(
-        int blockBytes, int indexBlockBytes, int bloomBitsPerKey, Compression compression) {
-      this(blockBytes, indexBlockBytes, bloomBitsPerKey, compression, null);
-    }
-  }
+      @Nullable PrefixExtractor prefixes) {}
 
   /// The index is in memory until the table is complete. With long keys, it is larger than the
   /// compressed data. So a table is full with this size of its index, and [#MIN_INDEX_ENTRIES].

@@ -79,7 +79,7 @@ public final class ValueFile {
     long at = 0;
     for (long left = in.varint(); left > 0; left--) {
       int length = (int) in.varint();
-      found.add(new ValueReference(id, at, length));
+      found.add(ValueReference.withoutHead(id, at, length));
       at += length;
     }
     in.end();

@@ -34,7 +34,7 @@ public final class ValueFileWriter {
 
   public ValueReference add(Bytes value) {
     var stored = file.append(codec, value, true, id);
-    var reference = new ValueReference(id, stored.offset(), stored.length());
+    var reference = ValueReference.withoutHead(id, stored.offset(), stored.length());
     lengths.varint(reference.length());
     count++;
     return reference;

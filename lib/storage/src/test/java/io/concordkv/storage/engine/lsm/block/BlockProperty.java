@@ -92,7 +92,8 @@ final class BlockProperty {
     return switch (gen.below(8)) {
       case 0 -> DELETED;
       case 1 ->
-          new EntryValue(new ValueReference(gen.below(9), gen.below(999), 99).encoded(), true);
+          new EntryValue(
+              ValueReference.withoutHead(gen.below(9), gen.below(999), 99).encoded(), true);
       case 2 -> new EntryValue(Bytes.wrap(new byte[gen.between(100, 300)]), false);
       default -> new EntryValue(gen.bytes(20), false);
     };

@@ -127,7 +127,7 @@ final class CompactionPickerProperty {
       contents.put(id, entries);
       int tombstones = (int) entries.values().stream().filter(Version::deletes).count();
       var info =
-          new TableInfo(
+          TableInfo.basic(
                   id,
                   200L * entries.size(),
                   entries.size(),

@@ -30,7 +30,7 @@ final class ManifestDecodingProperty {
     for (long id : added) {
       placed.add(
           new ManifestEdit.Placed(
-              2, new TableInfo(id, 4096, 30, 4, 99, Bytes.of("aa"), Bytes.of("zz"))));
+              2, TableInfo.basic(id, 4096, 30, 4, 99, Bytes.of("aa"), Bytes.of("zz"))));
     }
     return new ManifestEdit(0, false, 20, 99, removed, placed);
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class ManifestEditProperty {
   @Test
   void damaged_edits_are_refused_or_read_as_others() {
-    var table = new TableInfo(7, 4096, 30, 4, 99, Bytes.of("aa"), Bytes.of("zz"));
+    var table = TableInfo.basic(7, 4096, 30, 4, 99, Bytes.of("aa"), Bytes.of("zz"));
     var values = List.of(new ValueFileUsage(5, 70_000, 300), new ValueFileUsage(6, 500, 400));
     check(table, false);
     check(table.with(values), true);

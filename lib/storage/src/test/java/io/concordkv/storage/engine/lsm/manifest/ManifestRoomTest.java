@@ -16,7 +16,7 @@ final class ManifestRoomTest {
   private static final int EDITS = 60;
 
   private static ManifestEdit edit(long id) {
-    var table = new TableInfo(id, 4096, 30, 4, id, Bytes.of("aa"), Bytes.of("zz"));
+    var table = TableInfo.basic(id, 4096, 30, 4, id, Bytes.of("aa"), Bytes.of("zz"));
     var removed = id == 1 ? List.<Long>of() : List.of(id - 1);
     return new ManifestEdit(
         0, false, id + 1, id, removed, List.of(new ManifestEdit.Placed(2, table)));

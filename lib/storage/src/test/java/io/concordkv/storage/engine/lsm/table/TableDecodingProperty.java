@@ -58,7 +58,7 @@ final class TableDecodingProperty {
 
   @BeforeEach
   void take_a_table_apart() {
-    var settings = new TableWriter.Settings(300, 30, 10, Compression.NONE);
+    var settings = new TableWriter.Settings(300, 30, 10, Compression.NONE, null);
     var writer = new TableWriter(files, ".", ID, settings);
     for (int i = 0; i < 60; i++) {
       writer.add(Bytes.of("key-%03d".formatted(3 * i)), i % 7 == 0 ? null : Bytes.of("value" + i));

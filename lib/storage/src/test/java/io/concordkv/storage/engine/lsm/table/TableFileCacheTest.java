@@ -35,7 +35,7 @@ final class TableFileCacheTest {
       var values = new ValueFiles(files, "d");
       var tables = new ArrayList<Table>();
       for (int id = 0; id < TABLES; id++) {
-        var settings = new TableWriter.Settings(64, 64, 0, Compression.NONE);
+        var settings = new TableWriter.Settings(64, 64, 0, Compression.NONE, null);
         var writer = new TableWriter(files, "d", id, settings);
         for (int i = 0; i < 100; i++) {
           writer.add(Bytes.of("key-%02d".formatted(i)), Bytes.of("value-%d-%d".formatted(id, i)));

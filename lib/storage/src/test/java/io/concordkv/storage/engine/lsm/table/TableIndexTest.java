@@ -33,7 +33,7 @@ final class TableIndexTest {
   }
 
   private TableInfo write(Map<Bytes, Bytes> pairs, int blockBytes, int indexBlockBytes) {
-    var settings = new TableWriter.Settings(blockBytes, indexBlockBytes, 0, Compression.NONE);
+    var settings = new TableWriter.Settings(blockBytes, indexBlockBytes, 0, Compression.NONE, null);
     var writer = new TableWriter(files, "d", ++tables, settings);
     new TreeMap<>(pairs).forEach(writer::add);
     return writer.finish(1);
@@ -67,7 +67,7 @@ final class TableIndexTest {
 
   @Test
   void long_keys_fill_a_table_by_its_index_and_a_lookup_loads_a_part_of_it() {
-    var settings = new TableWriter.Settings(4096, 4096, 0, Compression.LZ4);
+    var settings = new TableWriter.Settings(4096, 4096, 0, Compression.LZ4, null);
     var writer = new TableWriter(files, "d", ++tables, settings);
     var stem = "k".repeat(100_000);
     for (int i = 100; i < 200 && !writer.isFull(64 << 20); i++) {
@@ -89,7 +89,7 @@ final class TableIndexTest {
   void the_index_of_a_flush_stays_small_with_many_long_keys(int keys, int keyBytes, int alike) {
     var writer =
         new TableWriter(
-            files, "d", ++tables, new TableWriter.Settings(4096, 4096, 0, Compression.LZ4));
+            files, "d", ++tables, new TableWriter.Settings(4096, 4096, 0, Compression.LZ4, null));
     var filler = "x".repeat(keyBytes);
     IntFunction<Bytes> key = i -> Bytes.of((10_000 + i / alike) + filler + i % alike);
     IntStream.range(0, keys).forEach(i -> writer.add(key.apply(i), Bytes.of("v" + i)));

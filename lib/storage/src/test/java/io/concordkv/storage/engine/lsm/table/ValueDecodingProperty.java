@@ -61,7 +61,7 @@ final class ValueDecodingProperty {
 
   @Test
   void another_reference_of_a_table_is_refused_or_read_as_it_is() {
-    var valid = new ValueReference(ID, 18, 300).encoded();
+    var valid = ValueReference.withoutHead(ID, 18, 300).encoded();
     DecoderFuzzer.check(
         2000,
         List.of(valid),
