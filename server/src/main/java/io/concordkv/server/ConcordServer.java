@@ -129,7 +129,9 @@ public final class ConcordServer implements AutoCloseable {
     }
     var checks =
         new HealthChecks(
-            new CatchUpHealth(new StoreHealth(node.defaultShard()), ReplicaCatchUp.start(node)),
+            new CatchUpHealth(
+                new StoreHealth(node.defaultShard()),
+                ReplicaCatchUp.start(node.env(), node.shards(), node.placement())),
             page.health(),
             () -> assembled.site().remark(keyspaces.remark()));
     var browsers = rules.browsers(config.keyspaces().domain(), others.members()::hosts);

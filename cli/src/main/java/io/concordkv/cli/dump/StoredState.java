@@ -50,7 +50,7 @@ final class StoredState implements AutoCloseable {
   private StoredState(OfflineEnv env, Engine engine) {
     this.env = env;
     this.engine = engine;
-    tables = new ShardTables(env.clock(), lease -> keyspace().lease(lease) != null);
+    tables = ShardTables.offline(env.clock(), lease -> keyspace().lease(lease) != null);
     tables.load(engine);
     rules = new OperationRules(tables.auth(), lease -> keyspace().leaseKeys(lease));
   }
@@ -147,7 +147,15 @@ final class StoredState implements AutoCloseable {
 
   private StoredTransactions transactions(MvccStore keyspace) {
     if (transactions == null) {
-      transactions = new StoredTransactions(keyspace, _ -> null, rules, () -> LogPosition.START);
+      // No read waits in an offline state, so it needs no barriers.
+      transactions =
+          new StoredTransactions(
+              keyspace,
+              _ -> null,
+              rules,
+              () -> LogPosition.START,
+              tables.split()::pausesStep,
+              (_, _, _) -> {});
       transactions.load(engine.view()).get().run();
     }
     return transactions;

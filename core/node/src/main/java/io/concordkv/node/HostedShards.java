@@ -1,8 +1,6 @@
 package io.concordkv.node;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.base.wrapper.ScopedEnv;
 import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
@@ -25,7 +23,6 @@ import io.concordkv.node.sharded.LocalReplica;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.node.table.Member;
 import io.concordkv.node.transaction.LocalShard;
-import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -37,7 +34,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,11 +53,7 @@ final class HostedShards {
   private final SweepRounds<HostedShard> rounds = new SweepRounds<>(DefaultShardPace::isIdle);
   private final DefaultShardPace pace = new DefaultShardPace();
 
-  /// Null until the node has started.
-  private @Nullable TransactionDriver transactions;
-
-  private final LateBound<Supplier<@Nullable ConcordException>> clusterRefusal =
-      new LateBound<>("the guard of the cluster's role");
+  private final LateParts late;
 
   /// Whether the task that follows the shard map is posted.
   private boolean followPosted;
@@ -79,8 +71,10 @@ final class HostedShards {
       ReplicaHost host,
       DiskWatch disk,
       Transport transport,
+      LateParts late,
       BiConsumer<List<Member>, List<Long>> members) {
     this.env = env;
+    this.late = late;
     LogEvidence.record(env.files());
     levels =
         new FeatureLevels(
@@ -99,6 +93,9 @@ final class HostedShards {
             () -> defaultShard().stateMachine(),
             this::replica);
     var admission = new FairAdmission(env, config);
+    limits =
+        new ShardLimits(
+            new NodeLimits(env, config, host), admission, config.background().quotaBytes());
     var node =
         new NodeContext(
             env,
@@ -111,16 +108,16 @@ final class HostedShards {
             this::defaultShard,
             leases,
             admission,
-            () -> clusterRefusal.get().get(),
+            limits.node(),
+            late,
             new ResultBudget(env.memory().totalBytes()));
     var site = ShardSite.ofDefault(identity);
     var scope = new ScopedEnv(env);
     var engine = ShardEngines.ofDefault(scope, site, config.lsm());
     defaultShard = new HostedShard(node, scope, config, site, engine, new ClusterEvents(members));
-    limits =
-        new ShardLimits(
-            new NodeLimits(env, config, host), admission, config.background().quotaBytes());
+
     limits.add(defaultShard, ShardMap.EMPTY);
+    endTransactionsWith(defaultShard);
     shards.put(defaultShard.id(), defaultShard);
     wake(defaultShard.id());
     // This map is durable, so no restart can bring the dropped shards back.
@@ -156,7 +153,7 @@ final class HostedShards {
   /// Adds a replica that has just opened.
   void add(HostedShard shard) {
     soleVoters.opened(shard);
-    connect(shard);
+    endTransactionsWith(shard);
     shards.put(shard.id(), shard);
     wake(shard.id());
   }
@@ -176,22 +173,8 @@ final class HostedShards {
     }
   }
 
-  /// Lets each replica take part in transactions until it stops.
-  void connect(TransactionDriver transactions) {
-    this.transactions = transactions;
-    shards.values().forEach(this::connect);
-  }
-
-  /// Sets the check that rejects requests while this cluster is not the primary. It returns the
-  /// error, or null. The check reads the default shard, so the constructor cannot take it.
-  void refuseWhile(Supplier<@Nullable ConcordException> refusal) {
-    clusterRefusal.set(refusal);
-  }
-
-  private void connect(HostedShard shard) {
-    var driver = Objects.requireNonNull(transactions);
-    shard.stateMachine().transactions().connect(driver.barriers(shard.id()));
-    shard.env.loop().onEnd(() -> driver.stopped(shard.id()));
+  private void endTransactionsWith(HostedShard shard) {
+    shard.env.loop().onEnd(() -> late.transactions.get().stopped(shard.id()));
   }
 
   HostedShard defaultShard() {

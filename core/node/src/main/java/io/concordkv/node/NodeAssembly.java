@@ -3,6 +3,7 @@ package io.concordkv.node;
 import static io.concordkv.node.protocol.NodeComponent.sweeping;
 
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.MemberCondition;
@@ -10,6 +11,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.control.BackupSchedules;
 import io.concordkv.node.control.ClusterControl;
+import io.concordkv.node.copy.CatalogGuard;
 import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
@@ -74,6 +76,7 @@ final class NodeAssembly {
   final MemberIntroductions introductions;
   final MemberCalls calls;
   final UserReplication users;
+  final LateParts late = new LateParts();
   final List<Runnable> memberObservers = new ArrayList<>();
   private final DataDirectoryLock lock;
   private final HostedShard defaultShard;
@@ -110,6 +113,7 @@ final class NodeAssembly {
               host,
               disk,
               transport,
+              late,
               (members, removed) -> {
                 dialer.members(members, removed);
                 memberObservers.forEach(env.loop()::post);
@@ -131,7 +135,7 @@ final class NodeAssembly {
             transport,
             config.leaders(),
             shards.levels());
-    shards.connect(transactions);
+    late.transactions.set(transactions);
     cuts =
         new ConsistentCuts(
             env,
@@ -149,9 +153,10 @@ final class NodeAssembly {
             self,
             transport,
             access,
-            defaultShard.parts.members,
             shards.levels(),
-            transactions);
+            transactions,
+            new CatalogGuard(defaultShard.stateMachine())::check);
+    late.control.set(control);
     splits =
         new ShardSplits(
             env,
@@ -161,7 +166,7 @@ final class NodeAssembly {
             shards::replica,
             () -> shards.levels().isFinalized(ClusterFeature.RESENT_OUTCOMES));
     clocks = new ClockWatch(env, transport, this::peerIds, this::hasRetention);
-    defaultShard.access().revokeBy(clocks::latestMillis);
+    late.clocks.set(clocks);
     users =
         new UserReplication(
             env, self, defaultShard.stateMachine(), defaultShard.replica(), transport);
@@ -174,7 +179,10 @@ final class NodeAssembly {
             control.keyspaces(),
             users,
             clocks::latestMillis);
-    journals = new ClusterJournals(copies, transport, shards::journal);
+    var latePair = new LateBound<ClusterPair>("the pair of clusters");
+    journals =
+        new ClusterJournals(
+            copies, transport, shards::journal, () -> latePair.get().encodedStatus());
     var ids = new IdAssignment(copies, isNew && identity.founder());
     defaultShard.whenReady(ids::sweep);
     upgrade =
@@ -186,7 +194,8 @@ final class NodeAssembly {
             () -> access.leadsCluster() && access.hasAppliedEarlierTerms());
     defaultShard.whenReady(upgrade::sweep);
     pair = new ClusterPair(journals);
-    shards.refuseWhile(pair::refusal);
+    latePair.set(pair);
+    late.clusterRefusal.set(pair::refusal);
     var lostVersions =
         new LostMapVersions(defaultShard.stateMachine()::shardMap, control.keyspaces()::change);
     backups =

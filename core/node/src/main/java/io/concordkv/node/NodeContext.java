@@ -1,22 +1,19 @@
 package io.concordkv.node;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.node.admission.FairAdmission;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.health.DiskWatch;
 import io.concordkv.node.health.WatchedEnv;
 import io.concordkv.node.keyed.ResultBudget;
+import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Transport;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// The parts of a node that all its shards share.
-///
-/// @param clusterRefusal returns the reason why this member serves no shard as a primary, or null
 record NodeContext(
     WatchedEnv env,
     Bootstrap bootstrap,
@@ -28,5 +25,6 @@ record NodeContext(
     Supplier<HostedShard> defaultShard,
     ShardedLeases leases,
     FairAdmission admission,
-    Supplier<@Nullable ConcordException> clusterRefusal,
+    NodeLimits limits,
+    LateParts late,
     ResultBudget results) {}

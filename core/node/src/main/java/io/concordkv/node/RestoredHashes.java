@@ -23,16 +23,17 @@ public final class RestoredHashes {
   /// Replies with the number of shards that have their hash, or fails with `BACKUP_DAMAGED`. It
   /// leaves out the shards without a hash at their position. On the loop.
   ///
-  /// @param point it was restored without a bump
-  public static void compare(Env env, Node node, RestorePoint point, Completion<Integer> reply) {
+  /// @param point the point that was restored, without a bump
+  public static void compare(
+      Env env, LocalShards shards, RestorePoint point, Completion<Integer> reply) {
     FanOut.<Long, Boolean>all(
         point.catalog().shardIds(),
-        (shard, each) -> compare(env, node, point, shard, each),
+        (shard, each) -> compare(env, shards, point, shard, each),
         reply.after(all -> reply.done(Collections.frequency(all.values(), true))));
   }
 
   private static void compare(
-      Env env, Node node, RestorePoint point, long shard, Completion<Boolean> reply) {
+      Env env, LocalShards shards, RestorePoint point, long shard, Completion<Boolean> reply) {
     var keyspace = Objects.requireNonNull(point.catalog().keyspaceOf(shard));
     Consumer<String> wrong =
         why ->
@@ -41,7 +42,7 @@ public final class RestoredHashes {
                     ErrorCode.BACKUP_DAMAGED,
                     "the restored shard %d of the keyspace %s %s. Save a new backup"
                         .formatted(shard, keyspace.name(), why)));
-    var state = find(node, keyspace, shard);
+    var state = find(shards, keyspace, shard);
     var hash =
         point
             .history()
@@ -74,15 +75,15 @@ public final class RestoredHashes {
   }
 
   private static @Nullable ShardStateMachine find(
-      Node node, ClusterCatalog.Keyspace source, long shard) {
-    var map = node.defaultShard().stateMachine().shardMap();
+      LocalShards shards, ClusterCatalog.Keyspace source, long shard) {
+    var map = shards.map();
     var keyspace = map.keyspace(source.name());
     var from =
         source.shards().stream().filter(each -> each.id() == shard).findAny().orElseThrow().from();
     return Stream.ofNullable(keyspace)
         .flatMap(each -> map.shardsOf(each.id()).stream())
         .filter(each -> each.from().equals(from))
-        .flatMap(each -> Stream.ofNullable(node.hosted(each.id())))
+        .flatMap(each -> Stream.ofNullable(shards.find(each.id())))
         .map(HostedShard::stateMachine)
         .findAny()
         .orElse(null);

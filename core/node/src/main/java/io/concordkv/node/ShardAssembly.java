@@ -3,6 +3,7 @@ package io.concordkv.node;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.access.CallerGuard;
 import io.concordkv.node.access.UserAccounts;
@@ -16,10 +17,12 @@ import io.concordkv.node.health.ShardConditions;
 import io.concordkv.node.keyed.KeyedWrites;
 import io.concordkv.node.keyed.ResultRetention;
 import io.concordkv.node.leases.ShardLeases;
+import io.concordkv.node.limits.ShardAccount;
 import io.concordkv.node.maintenance.CorruptionRepair;
 import io.concordkv.node.maintenance.ShardMaintenance;
 import io.concordkv.node.members.MemberChanges;
 import io.concordkv.node.members.ShardMembers;
+import io.concordkv.node.placement.DepartureCheck;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.KeyspaceRequests;
@@ -34,6 +37,7 @@ import io.concordkv.node.requests.ResponseHeaders;
 import io.concordkv.node.requests.ShardComponents;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.requests.WatchStreams;
+import io.concordkv.node.shard.NodeLinks;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
@@ -65,6 +69,10 @@ final class ShardAssembly {
   final JournalKeeper journal;
   final ShardConditions conditions;
 
+  /// The shard's account at the limits of the node. It measures the assembled shard, so
+  /// [ShardLimits] sets it before the first entry is applied.
+  final LateBound<ShardAccount> account = new LateBound<>("the account of a shard");
+
   /// Whether the shard belongs to a sharded keyspace.
   final boolean sharded;
 
@@ -84,9 +92,13 @@ final class ShardAssembly {
 
     var identity = node.identity();
     readiness = new ReadinessListeners(site.firstType(), this::mayBeReady);
-    events = new ShardEvents(env.loop(), site, identity, readiness, observer);
+    var targets = new LateBound<ShardEvents.Targets>("the receivers of a shard's events");
+    events =
+        new ShardEvents(env.loop(), site, identity, readiness, observer, components, targets::get);
+    var late = node.late();
     var start = new SnapshotMark(LogPosition.START, site.first().next());
-    var stored = StoredShard.open(env, config, node, site, engine, start, events);
+    var stored =
+        StoredShard.open(env, config, node, site, engine, start, events, links(node, site));
     var state = stored.shard();
     if (site.isDefault() && state.wasReleased(identity.member())) {
       state.close();
@@ -97,9 +109,20 @@ final class ShardAssembly {
     // A random start: late responses to requests of an earlier process match no request of this
     // one.
     long life = new ByteReader(Bytes.wrap(env.entropy(8))).u64();
+    // Only the members of the default shard leave the cluster.
+    DepartureCheck departures =
+        site.isDefault()
+            ? (leaving, replaced) -> late.control.get().departureRefusal(leaving, replaced)
+            : DepartureCheck.NONE;
     var changes =
         new MemberChanges(
-            env.clock(), config.members(), state, replica, node.transport(), !site.isDefault());
+            env.clock(),
+            config.members(),
+            state,
+            replica,
+            node.transport(),
+            !site.isDefault(),
+            departures);
     context = context(node, env, config, site.id(), state, replica, changes, life);
     var dispatcher = context.dispatcher();
     var headers = context.headers();
@@ -124,12 +147,20 @@ final class ShardAssembly {
             repair.scans(),
             node.host().log(),
             keyspaceReads,
-            () -> declarations(node, site.id()));
-    maintenance.files().storeAgesIf(() -> node.levels().isFinalized(ClusterFeature.REVISION_AGES));
+            () -> declarations(node, site.id()),
+            account::get,
+            () -> node.levels().isFinalized(ClusterFeature.REVISION_AGES));
     var quota = maintenance.quota();
     var clusterAccess = site.isDefault() ? null : node.defaultShard().get().access();
     access =
-        new AccessControl(dispatcher, state, reads, site.keyspace(), clusterAccess, env.clock());
+        new AccessControl(
+            dispatcher,
+            state,
+            reads,
+            site.keyspace(),
+            clusterAccess,
+            env.clock(),
+            () -> late.clocks.get().latestMillis());
     var owner =
         site.isDefault()
             ? null
@@ -174,7 +205,8 @@ final class ShardAssembly {
             headers,
             keyed);
     watchStreams = new WatchStreams(env.loop(), state.watches());
-    leases = new ShardLeases(context, life, guard, limits, quota);
+    var homes = sharded ? node.leases().homesOf(site.id()) : null;
+    leases = new ShardLeases(context, life, guard, limits, quota, homes);
     if (sharded) {
       var split = state.tables().split();
       split.observe(() -> {
@@ -182,9 +214,14 @@ final class ShardAssembly {
           watchStreams.reportProgress();
         }
       });
-      leases.follow(node.leases().homesOf(site.id()));
     }
-    members = new ShardMembers(context, changes, identity, node.bootstrap());
+    members =
+        new ShardMembers(
+            context,
+            changes,
+            identity,
+            node.bootstrap(),
+            member -> site.isDefault() ? late.control.get().strandedKeyspaces(member) : List.of());
     leadershipTransfer = new LeadershipTransfer(env.clock(), config, site.id(), replica);
 
     components.add(List.of(limits, watchStreams, writes, reads, keyspaceReads));
@@ -193,9 +230,22 @@ final class ShardAssembly {
     components.add(members.components());
     components.add(List.of(leadershipTransfer, repair, readiness));
     journal = new JournalKeeper(context, quota, repair::stateDamaged);
-    conditions = new ShardConditions(context, node.disk());
+    conditions =
+        new ShardConditions(
+            context, node.disk(), () -> node.limits().diskCondition(site.keyspace()));
     components.add(List.of(journal, conditions, retention, new FirstRevisionBump(context)));
-    events.connect(context, components, repair::stateDamaged);
+    targets.set(new ShardEvents.Targets(state, writes, repair::stateDamaged));
+    events.membersChanged();
+  }
+
+  private NodeLinks links(NodeContext node, ShardSite site) {
+    var late = node.late();
+    return new NodeLinks(
+        () -> late.clusterRefusal.get().get(),
+        (read, startMillis, spans) ->
+            late.transactions.get().requestBarrier(site.id(), read, startMillis, spans),
+        account::get,
+        node.limits().hashing(site.keyspace()));
   }
 
   /// Builds the paths of writes and linearizable reads, which all components use.

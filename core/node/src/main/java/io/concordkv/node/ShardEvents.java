@@ -10,7 +10,6 @@ import io.concordkv.node.command.RequestId;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.requests.ShardComponents;
-import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.ShardListener;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
@@ -18,6 +17,7 @@ import io.concordkv.raft.Role;
 import io.concordkv.txn.StepResult;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Passes the events of the shard on to its components and its node. On the loop.
@@ -32,25 +32,20 @@ final class ShardEvents implements ShardListener {
     default void shardMapChanged() {}
   }
 
+  /// The receivers of events that are built from the state, and so after its listener.
+  ///
+  /// @param damaged begins the repair of the state
+  record Targets(
+      ShardStateMachine state, PendingWrites writes, Consumer<CorruptionError> damaged) {}
+
   private final Scheduler loop;
   private final ShardSite site;
   private final MemberIdentity identity;
   private final ReadinessListeners readiness;
   private final Observer observer;
 
-  /// The shard's state, or null until the shard is assembled.
-  private @Nullable ShardStateMachine state;
-
-  /// Its waiting writes, or null until then.
-  private @Nullable PendingWrites writes;
-
-  /// Its components. There are none until then.
-  private ShardComponents components = new ShardComponents();
-
-  private Consumer<CorruptionError> damaged =
-      damage -> {
-        throw damage;
-      };
+  private final ShardComponents components;
+  private final Supplier<Targets> targets;
 
   /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
@@ -62,7 +57,11 @@ final class ShardEvents implements ShardListener {
       ShardSite site,
       MemberIdentity identity,
       ReadinessListeners readiness,
-      Observer observer) {
+      Observer observer,
+      ShardComponents components,
+      Supplier<Targets> targets) {
+    this.components = components;
+    this.targets = targets;
     this.loop = loop;
     this.site = site;
     this.identity = identity;
@@ -70,16 +69,8 @@ final class ShardEvents implements ShardListener {
     this.observer = observer;
   }
 
-  /// Events go to these parts from here on, beginning with the present members. While the log is
-  /// replayed at the start, no request waits for a result.
-  ///
-  /// @param damaged begins the repair of the state
-  void connect(ShardContext shard, ShardComponents components, Consumer<CorruptionError> damaged) {
-    state = shard.state();
-    writes = shard.writes();
-    this.components = components;
-    this.damaged = damaged;
-    membersChanged();
+  private PendingWrites writes() {
+    return targets.get().writes();
   }
 
   /// The last known leader.
@@ -94,53 +85,43 @@ final class ShardEvents implements ShardListener {
 
   @Override
   public boolean awaits(RequestId request) {
-    return writes != null && writes.awaits(request);
+    return writes().awaits(request);
   }
 
   @Override
   public long reserveAnswer(RequestId request, long bytes) {
-    return writes == null ? 0 : writes.reserveAnswer(request, bytes);
+    return writes().reserveAnswer(request, bytes);
   }
 
   @Override
   public void applied(RequestId request, Outcome outcome) {
-    if (writes != null) {
-      writes.applied(request, outcome);
-    }
+    writes().applied(request, outcome);
   }
 
   @Override
   public void executed(RequestId request) {
-    if (writes != null) {
-      writes.executed(request);
-    }
+    writes().executed(request);
   }
 
   @Override
   public void applied(RequestId request, StepResult result) {
-    if (writes != null) {
-      writes.steps().applied(request, result);
-    }
+    writes().steps().applied(request, result);
   }
 
   @Override
   public void settled(RequestId request, @Nullable ErrorCode refused) {
-    if (writes != null) {
-      writes.settled(request, refused);
-      readiness.tellReady();
-    }
+    writes().settled(request, refused);
+    readiness.tellReady();
   }
 
   @Override
   public void damaged(CorruptionError damage) {
-    damaged.accept(damage);
+    targets.get().damaged().accept(damage);
   }
 
   @Override
   public void membersChanged() {
-    if (state == null) {
-      return;
-    }
+    var state = targets.get().state();
     var known = state.members();
     var current = known.isEmpty() && site.isDefault() ? identity.first() : known;
     observer.membersChanged(current, state.releasedMembers());
@@ -156,9 +137,7 @@ final class ShardEvents implements ShardListener {
 
   @Override
   public void restored() {
-    if (writes != null) {
-      writes.restored();
-    }
+    writes().restored();
   }
 
   /// The replica may call this while the node is still being built, so the loop runs it later.

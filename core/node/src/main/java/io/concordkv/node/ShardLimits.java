@@ -23,8 +23,7 @@ record ShardLimits(NodeLimits node, FairAdmission admission, long quotaBytes) {
         shard.id() == Node.GROUP
             ? KeyspaceDescriptor.DEFAULT.id()
             : descriptor == null ? 0 : descriptor.keyspace();
-    node.add(shard.id(), keyspace, parts);
-    shard.parts.conditions.followSpace(() -> node.diskCondition(keyspace));
+    shard.parts.account.set(node.add(shard.id(), keyspace, parts));
   }
 
   /// The quota of a keyspace can change while its replicas run. Each shard gets a fixed part, which

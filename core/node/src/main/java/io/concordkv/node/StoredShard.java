@@ -3,6 +3,7 @@ package io.concordkv.node;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.shard.NodeLinks;
 import io.concordkv.node.shard.ShardListener;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.raft.SnapshotMark;
@@ -26,16 +27,17 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
       ShardSite site,
       ShardEngines engine,
       SnapshotMark start,
-      ShardListener listener) {
+      ShardListener listener,
+      NodeLinks links) {
     try {
-      return read(env, config, node, site, engine.stored().get(), start, listener, null);
+      return read(env, config, node, site, engine.stored().get(), start, listener, links, null);
     } catch (CorruptionError damaged) {
       if (!node.host().log().mayRenew(site.id())) {
         throw damaged;
       }
       LsmDirectory.discard(env.files(), site.state());
       var why = String.valueOf(damaged.getMessage());
-      return read(env, config, node, site, engine.empty().get(), start, listener, why);
+      return read(env, config, node, site, engine.empty().get(), start, listener, links, why);
     }
   }
 
@@ -47,6 +49,7 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
       LsmEngine engine,
       SnapshotMark start,
       ShardListener listener,
+      NodeLinks links,
       @Nullable String discarded) {
     try {
       if (engine.mark() > 0 && !node.host().log().has(site.id())) {
@@ -67,7 +70,7 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
               config.electionTimeout(),
               start,
               listener,
-              node.clusterRefusal());
+              links);
       return new StoredShard(shard, engine, discarded);
     } catch (CorruptionError damaged) {
       engine.close();

@@ -155,10 +155,10 @@ final class LeaseCheckpointsTest {
   @Test
   void the_time_without_service_is_not_recorded() {
     grant();
-    var shards = nodes.leader().node().parts.shards;
-    shards.refuseWhile(() -> new ConcordException(ErrorCode.NOT_PRIMARY));
+    var refusal = nodes.leader().node().parts.late.clusterRefusal;
+    refusal.set(() -> new ConcordException(ErrorCode.NOT_PRIMARY));
     run(2);
-    shards.refuseWhile(() -> null);
+    refusal.set(() -> null);
     nodes.simulation.runFor(Duration.ofSeconds(2));
     replaceLeader();
     assertThat(remainingSeconds()).isGreaterThan(1190);

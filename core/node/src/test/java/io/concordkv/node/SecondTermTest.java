@@ -359,7 +359,7 @@ final class SecondTermTest {
       var env = nodes.one("n0").env();
       var target = nodes.simulation.env("target");
       var repository = new Repository(new DirectoryStore(target.files()), null, target::entropy);
-      backups.connect(Map.of("t", new RepositoryWorker(env, env.workers(), repository)));
+      backups.connect(Map.of("t", new RepositoryWorker(env, env.workers(), repository)), null);
     }
     long now = backups.nowMillis();
     backups.schedule("t", _ -> new BackupSchedule("t", 3_600_000, 0, 1000, now), counted());

@@ -147,7 +147,10 @@ public record TrialRestore(
                   .mapToLong(each -> each.stateMachine().store().count(Span.prefix(Bytes.EMPTY)))
                   .sum();
           RestoredHashes.compare(
-              env, node, point, reply.after(compared -> reply.done(new Restored(keys, compared))));
+              env,
+              node.shards(),
+              point,
+              reply.after(compared -> reply.done(new Restored(keys, compared))));
         }));
   }
 }

@@ -75,7 +75,8 @@ public final class JoinPort {
   ///
   /// @param peerUrls the advertised ones; empty: the stored ones
   public synchronized void connect(Node node, List<String> peerUrls) {
-    var admission = new MemberAdmission(node, peerUrls);
+    var admission =
+        new MemberAdmission(node.env().files(), node.defaultShard(), node::isConnected, peerUrls);
     toNode =
         request ->
             node.loop()

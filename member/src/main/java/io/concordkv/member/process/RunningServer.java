@@ -232,7 +232,9 @@ public final class RunningServer implements AutoCloseable {
     if (joins != null) {
       joins.connect(node, options.advertisePeer());
       OwnMembership.complete(
-          node,
+          node.env().loop(),
+          node.id(),
+          node.defaultShard(),
           options.advertisePeer(),
           why -> LOG.info("waiting to complete the membership: {}", why),
           this::stopSearch);
@@ -259,8 +261,7 @@ public final class RunningServer implements AutoCloseable {
     env.loop()
         .post(() -> {
           node.backups().observe(LOG::warn, LOG::info);
-          node.backups().proveWith(prover);
-          node.backups().connect(targets.workers());
+          node.backups().connect(targets.workers(), prover);
         });
     node.observeLimits(LOG::warn);
     node.splits().observe(LOG::info);

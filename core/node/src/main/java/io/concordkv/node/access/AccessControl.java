@@ -3,7 +3,6 @@ package io.concordkv.node.access;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.base.wrapper.Lifetime;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Caller;
@@ -50,18 +49,21 @@ public final class AccessControl {
   /// When this process learned of the present history, unless that is the cluster's first one.
   private Instant historySince = Instant.MIN;
 
-  private final LateBound<LongSupplier> revocationMillis =
-      new LateBound<>("the clock of revocations");
+  private final LongSupplier revocationMillis;
 
   /// @param keyspace the keyspace to whose history tokens are bound
   /// @param cluster the access control of the default keyspace, or null for that keyspace itself
+  /// @param revocationMillis returns the time up to which the deletion of an external user revokes
+  ///   tokens
   public AccessControl(
       RequestDispatcher requests,
       ShardStateMachine shard,
       LinearizableReads reads,
       int keyspace,
       @Nullable AccessControl cluster,
-      Clock clock) {
+      Clock clock,
+      LongSupplier revocationMillis) {
+    this.revocationMillis = revocationMillis;
     this.requests = requests;
     this.shard = shard;
     auth = shard.auth();
@@ -93,14 +95,8 @@ public final class AccessControl {
         cluster.historySince);
   }
 
-  /// Sets the time up to which the deletion of an external user revokes tokens, in all keyspaces.
-  /// Call it for the default shard.
-  public void revokeBy(LongSupplier millis) {
-    revocationMillis.set(millis);
-  }
-
   long revocationMillis() {
-    return cluster.revocationMillis.get().getAsLong();
+    return revocationMillis.getAsLong();
   }
 
   /// Accepts signed tokens beside those of sessions. Call it before the first request.

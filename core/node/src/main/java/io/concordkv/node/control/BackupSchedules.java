@@ -91,14 +91,12 @@ public final class BackupSchedules implements NodeComponent {
   }
 
   /// Sets the targets of this member, by name. No schedule runs before this call.
-  public void connect(Map<String, RepositoryWorker> named) {
+  ///
+  /// @param prover runs the test restores, or null if this member cannot
+  public void connect(Map<String, RepositoryWorker> named, RestoreProof.@Nullable Prover prover) {
+    this.prover = prover;
     targets.putAll(named);
     connected = true;
-  }
-
-  /// Sets the way in which this member runs the proofs of schedules.
-  public void proveWith(RestoreProof.Prover prover) {
-    this.prover = prover;
   }
 
   /// Reports the schedules that this member runs, one line for each event.

@@ -3,7 +3,6 @@ package io.concordkv.node.control;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.cluster.Declaration;
@@ -43,15 +42,18 @@ public final class KeyspaceChanges {
   private final LoadSurvey survey;
   private final ShardMapChanges changes;
   private final KeyspaceRemoval removal;
-  private final LateBound<BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate>> guard =
-      new LateBound<>("the guard of the shard map");
+
+  /// Checks each [#change]. It returns the update to apply, or throws.
+  private final BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate> guard;
 
   KeyspaceChanges(
       Env env,
       ControlledShards shards,
       FeatureLevels levels,
       LoadSurvey survey,
-      TransactionDriver transactions) {
+      TransactionDriver transactions,
+      BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate> guard) {
+    this.guard = guard;
     removal = new KeyspaceRemoval(env, this, survey, transactions);
     this.levels = levels;
     this.survey = survey;
@@ -311,12 +313,7 @@ public final class KeyspaceChanges {
   /// Applies the update that `edit` computes from the current map. `edit` throws a
   /// [ConcordException] to refuse the change.
   public void change(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
-    changeUnguarded(map -> guard.get().apply(map, edit.apply(map)), reply);
-  }
-
-  /// Sets a check of each [#change]. It returns the update to apply, or throws. On the loop.
-  public void guardWith(BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate> check) {
-    guard.set(check);
+    changeUnguarded(map -> guard.apply(map, edit.apply(map)), reply);
   }
 
   /// As [#change], for the restore or standby copy that the guard protects.

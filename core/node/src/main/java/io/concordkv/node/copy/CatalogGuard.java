@@ -1,22 +1,24 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapDraft;
 import io.concordkv.node.cluster.ShardMapUpdate;
-import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
-import org.jspecify.annotations.Nullable;
+import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.shard.ShardStateMachine;
 
 /// Checks the changes of the shard map that users ask for, while the cluster has a copy or a peer.
-record CatalogGuard(ClusterCopies copies) {
+///
+/// @param cluster the state of the default shard
+public record CatalogGuard(ShardStateMachine cluster) {
   /// Returns the update to apply. Throws if it would disturb the copy.
-  ///
-  /// @param waiting the refusal of a new cluster that may not serve yet
-  ShardMapUpdate check(ShardMap map, ShardMapUpdate update, @Nullable ConcordException waiting) {
+  public ShardMapUpdate check(ShardMap map, ShardMapUpdate update) {
+    var copies = cluster.copies();
+    // A cluster without a peer refuses requests only while it is new and may not serve yet.
+    var waiting = copies.pair().role() == PairRole.ALONE ? cluster.clusterRefusal() : null;
     if (!copies.isUsed() && waiting == null) {
       return update;
     }
@@ -56,6 +58,6 @@ record CatalogGuard(ClusterCopies copies) {
 
   /// Primary and standby each number their own keyspaces. The generation keeps their numbers apart.
   int newCursorId(int keyspace) {
-    return PortableKeyspace.newCursorId(copies.pair().generation(), keyspace);
+    return PortableKeyspace.newCursorId(cluster.copies().pair().generation(), keyspace);
   }
 }

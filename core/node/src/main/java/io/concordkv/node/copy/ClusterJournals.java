@@ -6,11 +6,8 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.wiring.Completion;
-import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.journal.CopyErrors;
-import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.protocol.NodeComponent;
 import io.concordkv.transport.Frame;
@@ -45,7 +42,7 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
   private final Map<ClusterCall, Handler> handlers = new TreeMap<>();
 
   /// Returns this member's encoded status as a primary or a standby.
-  private Supplier<Bytes> pairStatus = () -> Bytes.EMPTY;
+  private final Supplier<Bytes> pairStatus;
 
   /// A random id of this member's time as the leader.
   private Bytes incarnation = Bytes.EMPTY;
@@ -61,9 +58,13 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
   /// The times of the warnings of the last minute, by shard.
   private final TreeMap<Long, Long> warnedNanos = new TreeMap<>();
 
-  /// @param keepers returns that of a replica on this member
+  /// @param keepers returns the keeper of a shard's journal, or null if this member has no replica
   public ClusterJournals(
-      CopyContext context, Transport transport, LongFunction<@Nullable JournalKeeper> keepers) {
+      CopyContext context,
+      Transport transport,
+      LongFunction<@Nullable JournalKeeper> keepers,
+      Supplier<Bytes> pairStatus) {
+    this.pairStatus = pairStatus;
     this.context = context;
     this.keepers = keepers;
     exchange = new MemberExchange(context, transport, keepers, this::serve);
@@ -73,19 +74,10 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
 
     protection = new RestoreProtection(context, shards, keyspaces);
     driver = new DestinationDriver(context, shards, keyspaces, protection);
-    context.keyspaces().guardWith(this::guard);
 
     source = new SourceCalls(context, exchange, shards);
     source.register(handlers);
     new DestinationCalls(context, shards, keyspaces, protection, driver).register(handlers);
-  }
-
-  private ShardMapUpdate guard(ShardMap map, ShardMapUpdate update) {
-    var waiting =
-        context.copies().pair().role() == PairRole.ALONE
-            ? context.shards().cluster().clusterRefusal()
-            : null;
-    return new CatalogGuard(context.copies()).check(map, update, waiting);
   }
 
   public CopyContext context() {
@@ -103,11 +95,6 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
   /// Adds a call between primary and standby.
   public void register(ClusterCall call, Handler handler) {
     handlers.put(call, handler);
-  }
-
-  /// Sets the response to [MemberCall#PAIR_STATUS].
-  public void registerPairStatus(Supplier<Bytes> status) {
-    pairStatus = status;
   }
 
   @Override

@@ -161,7 +161,7 @@ final class CopiedKeyspaces {
     int cursorId =
         copies.destination().plan() == null
             ? portable.cursorId()
-            : new CatalogGuard(copies).newCursorId(keyspace.id());
+            : new CatalogGuard(context.shards().cluster()).newCursorId(keyspace.id());
     var created = new ArrayList<ShardDescriptor>();
     for (var shard : missing) {
       long id = draft.map().nextShard() + created.size();

@@ -24,7 +24,7 @@ public final class ShardConditions implements ShardComponent {
   private final List<Consumer<Boolean>> observers = new ArrayList<>(0);
 
   /// Returns the condition of the disk space, or null if there is enough.
-  private Supplier<@Nullable MemberCondition> space = () -> null;
+  private final Supplier<@Nullable MemberCondition> space;
 
   /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
@@ -32,15 +32,12 @@ public final class ShardConditions implements ShardComponent {
   /// Whether this replica leads, or follows a leader without a stall, as last reported.
   private boolean follows;
 
-  public ShardConditions(ShardContext context, DiskWatch disk) {
+  public ShardConditions(
+      ShardContext context, DiskWatch disk, Supplier<@Nullable MemberCondition> space) {
+    this.space = space;
     shard = context.group();
     progress = context.replica().progress();
     this.disk = disk;
-  }
-
-  /// Sets the source of the condition of the disk space; its null means enough room.
-  public void followSpace(Supplier<@Nullable MemberCondition> next) {
-    space = next;
   }
 
   /// At most one stall or loss, and then at most one condition of the disk space.

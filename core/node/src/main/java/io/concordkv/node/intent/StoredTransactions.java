@@ -5,7 +5,6 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
 import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.codec.ByteWriter;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Addition;
 import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Mutation;
@@ -80,10 +79,8 @@ public final class StoredTransactions implements TransactionState {
   private final List<Runnable> releaseObservers = new ArrayList<>();
   private final LinkedHashSet<Runnable> releaseTasks = new LinkedHashSet<>();
 
-  /// Asks coordinators about pending writes. It does nothing until the node connects it.
-  private ReadBarriers barriers = (_, _, _) -> {};
-
-  private final LateBound<Predicate<Boolean>> paused = new LateBound<>("the guard of splits");
+  private final ReadBarriers barriers;
+  private final Predicate<Boolean> paused;
   private final OutcomeWindow window = new OutcomeWindow();
 
   /// The intents, records and outcomes. A snapshot replaces them.
@@ -97,11 +94,18 @@ public final class StoredTransactions implements TransactionState {
 
   /// @param alarms returns the reason why an active alarm forbids a change
   /// @param applied returns the position of the last applied entry
+  /// @param paused whether a split refuses to prepare and decide. Its argument tells whether the
+  ///   step only stores one of the [KeptRecords]
+  /// @param barriers the way to the leader for reads that wait for pending writes
   public StoredTransactions(
       MvccStore store,
       Function<Mutation, @Nullable ErrorCode> alarms,
       OperationRules rules,
-      Supplier<LogPosition> applied) {
+      Supplier<LogPosition> applied,
+      Predicate<Boolean> paused,
+      ReadBarriers barriers) {
+    this.paused = paused;
+    this.barriers = barriers;
     this.store = store;
     this.alarms = alarms;
     this.rules = rules;
@@ -121,11 +125,6 @@ public final class StoredTransactions implements TransactionState {
         };
       }
     };
-  }
-
-  /// Sets the way to the leader for reads that wait for pending writes.
-  public void connect(ReadBarriers barriers) {
-    this.barriers = barriers;
   }
 
   /// Tells the leader that a request waits here for the end of an intent, so that it does not
@@ -177,12 +176,6 @@ public final class StoredTransactions implements TransactionState {
     }
     excludedChanges++;
     return ErrorCode.LOCK_TIMEOUT;
-  }
-
-  /// Refuses to prepare and decide while `paused` holds. It learns whether the step only stores one
-  /// of the [KeptRecords].
-  public void pauseWhile(Predicate<Boolean> paused) {
-    this.paused.set(paused);
   }
 
   /// Whether no other shard waits for this one in a transaction.
@@ -320,8 +313,7 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private @Nullable StepResult early(CommandEnvelope envelope, Command.Decide decide) {
-    if (envelope.shardEpoch() != 0
-        || paused.get().test(KeptRecords.isKept(decide.participants()))) {
+    if (envelope.shardEpoch() != 0 || paused.test(KeptRecords.isKept(decide.participants()))) {
       return new StepResult.Moved();
     }
     if (KeptRecords.isKept(decide.participants())) {
@@ -367,7 +359,7 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private @Nullable StepResult early(CommandEnvelope envelope, Operation.GuardedCommit part) {
-    if (envelope.shardEpoch() != 0 || paused.get().test(false)) {
+    if (envelope.shardEpoch() != 0 || paused.test(false)) {
       return new StepResult.Moved();
     }
     var refused = refusal(envelope.by(), part);

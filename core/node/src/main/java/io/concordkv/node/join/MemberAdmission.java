@@ -1,7 +1,8 @@
 package io.concordkv.node.join;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.node.Node;
+import io.concordkv.base.env.FileSystem;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.Reply;
@@ -11,6 +12,7 @@ import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Responds to the [JoinMessage]s at a member. On the loop.
@@ -20,10 +22,13 @@ import org.jspecify.annotations.Nullable;
 public final class MemberAdmission {
   private static final String NO_LEADER = "the cluster has no leader";
 
-  private final Node node;
+  private final HostedShard defaultShard;
+  private final LongPredicate connected;
+  private final long self;
+  private final long cluster;
+  private final MemberLocations locations;
   private final ShardStateMachine state;
   private final List<Member> founders;
-  private final List<String> peerUrls;
 
   /// Whether a change of members is running. At most one is.
   private boolean changing;
@@ -34,20 +39,26 @@ public final class MemberAdmission {
   /// The error of the last change, or empty.
   private String lastFailure = "";
 
-  /// @param peerUrls the advertised ones of `node`; empty: the stored ones
-  public MemberAdmission(Node node, List<String> peerUrls) {
-    this.node = node;
-    this.peerUrls = peerUrls;
-    state = node.defaultShard().stateMachine();
-    var identity = MemberIdentity.read(node.env().files());
+  /// @param files the data directory, which has the identity of this member
+  /// @param connected whether this member has a peer connection to another one
+  /// @param peerUrls the advertised URLs of this member, or empty if the stored ones are valid
+  public MemberAdmission(
+      FileSystem files, HostedShard defaultShard, LongPredicate connected, List<String> peerUrls) {
+    this.defaultShard = defaultShard;
+    this.connected = connected;
+    state = defaultShard.stateMachine();
+    var identity = MemberIdentity.read(files);
+    self = identity.member();
+    cluster = identity.cluster();
+    locations = new MemberLocations(self, state, connected, peerUrls);
     founders = identity.founder() ? identity.first() : List.of();
   }
 
   public JoinMessage answer(JoinMessage request) {
     if (request instanceof JoinMessage.Admit(var candidate)) {
       return admit(candidate);
-    } else if (request instanceof JoinMessage.Locate locate && locate.cluster() == node.cluster()) {
-      return MemberLocations.answer(node, peerUrls, locate);
+    } else if (request instanceof JoinMessage.Locate locate && locate.cluster() == cluster) {
+      return locations.answer(locate);
     }
     // Only a candidate adds the runbook itself.
     return pending(
@@ -59,16 +70,15 @@ public final class MemberAdmission {
     if (state.wasRemoved(id)) {
       return new JoinMessage.Rejected("the member was removed before it started. Start it again");
     } else if (founders.stream().anyMatch(each -> each.id() == id)) {
-      return new JoinMessage.Admitted(new Bootstrap.Existing(node.cluster(), id, founders), true);
+      return new JoinMessage.Admitted(new Bootstrap.Existing(cluster, id, founders), true);
     } else if (state.member(id) != null) {
       var members = List.copyOf(state.members());
-      return new JoinMessage.Admitted(new Bootstrap.Existing(node.cluster(), id, members), false);
-    } else if (leader() != node.id()) {
+      return new JoinMessage.Admitted(new Bootstrap.Existing(cluster, id, members), false);
+    } else if (leader() != self) {
       return pending("the leader does not respond at its peer URL, or runs without --join");
     }
     var predecessor = predecessor(candidate);
-    if (predecessor != null
-        && (predecessor.id() == node.id() || node.isConnected(predecessor.id()))) {
+    if (predecessor != null && (predecessor.id() == self || connected.test(predecessor.id()))) {
       var reason =
           "the member %s runs at %s"
               .formatted(predecessor.name(), String.join(",", predecessor.peerUrls()));
@@ -118,7 +128,7 @@ public final class MemberAdmission {
             ? new Command.AddMember(id, candidate.peerUrls(), MemberType.LEARNER)
             : new Command.ReplaceMembers(
                 List.of(new Command.Succession(predecessor.id(), id, candidate.peerUrls())));
-    node.defaultShard()
+    defaultShard
         .membership()
         .submit(
             command,
@@ -144,6 +154,6 @@ public final class MemberAdmission {
   }
 
   private long leader() {
-    return node.defaultShard().replica().status().leader();
+    return defaultShard.replica().status().leader();
   }
 }

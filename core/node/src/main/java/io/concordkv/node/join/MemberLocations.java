@@ -1,25 +1,28 @@
 package io.concordkv.node.join;
 
-import io.concordkv.node.Node;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /// Responds to a [ReturningMember] of the own cluster. It needs no leader. On the loop.
-final class MemberLocations {
-  private MemberLocations() {}
-
-  /// @param advertised the peer URLs of `node`; empty: the stored ones
-  static JoinMessage answer(Node node, List<String> advertised, JoinMessage.Locate request) {
-    var state = node.defaultShard().stateMachine();
+///
+/// @param self the id of this member
+/// @param state the state of the default shard
+/// @param connected whether this member has a peer connection to another one
+/// @param advertised the peer URLs of this member, or empty if the stored ones are valid
+record MemberLocations(
+    long self, ShardStateMachine state, LongPredicate connected, List<String> advertised) {
+  JoinMessage answer(JoinMessage.Locate request) {
     if (state.wasReleased(request.member())) {
       return new JoinMessage.Removed();
     }
     var member = state.member(request.member());
     var stored = member == null ? List.<String>of() : member.peerUrls();
-    if (request.member() == node.id()) {
+    if (request.member() == self) {
       var own = advertised.isEmpty() ? stored : advertised;
       // An open node also calls itself. Of two open nodes, the one at the stored URL stays.
       if (!request.running() || (overlap(own, stored) && !overlap(own, request.peerUrls()))) {
@@ -27,17 +30,17 @@ final class MemberLocations {
       }
     } else if (!request.running()
         && member != null
-        && node.isConnected(member.id())
+        && connected.test(member.id())
         && !overlap(stored, request.peerUrls())) {
       // After the node has opened, the connection may be its own.
       return duplicate(request, stored);
     }
     var members = new ArrayList<>(state.members());
     if (!advertised.isEmpty()) {
-      members.removeIf(each -> each.id() == node.id());
-      members.add(Member.unstarted(node.id(), advertised, MemberType.VOTER));
+      members.removeIf(each -> each.id() == self);
+      members.add(Member.unstarted(self, advertised, MemberType.VOTER));
     }
-    return new JoinMessage.Located(node.id(), members);
+    return new JoinMessage.Located(self, members);
   }
 
   private static JoinMessage duplicate(JoinMessage.Locate request, List<String> urls) {

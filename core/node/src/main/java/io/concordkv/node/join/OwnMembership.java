@@ -2,9 +2,11 @@ package io.concordkv.node.join;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.node.Node;
+import io.concordkv.base.env.Scheduler;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.List;
@@ -15,7 +17,9 @@ import java.util.function.Consumer;
 public final class OwnMembership {
   private static final Duration RETRY = Duration.ofMillis(500);
 
-  private final Node node;
+  private final Scheduler loop;
+  private final long self;
+  private final ClusterMembership membership;
   private final List<String> peerUrls;
   private final Consumer<String> problems;
   private final Runnable stored;
@@ -24,9 +28,16 @@ public final class OwnMembership {
   private String lastProblem = "";
 
   private OwnMembership(
-      Node node, List<String> peerUrls, Consumer<String> problems, Runnable stored) {
+      Scheduler loop,
+      long self,
+      ClusterMembership membership,
+      List<String> peerUrls,
+      Consumer<String> problems,
+      Runnable stored) {
     this.stored = stored;
-    this.node = node;
+    this.loop = loop;
+    this.self = self;
+    this.membership = membership;
     this.peerUrls = peerUrls.stream().sorted().toList();
     this.problems = problems;
   }
@@ -36,12 +47,18 @@ public final class OwnMembership {
   /// @param problems gets each new reason for a delay
   /// @param stored runs at least once when the member list of the cluster has `peerUrls`
   public static void complete(
-      Node node, List<String> peerUrls, Consumer<String> problems, Runnable stored) {
-    node.defaultShard().whenReady(new OwnMembership(node, peerUrls, problems, stored)::read);
+      Scheduler loop,
+      long self,
+      HostedShard defaultShard,
+      List<String> peerUrls,
+      Consumer<String> problems,
+      Runnable stored) {
+    defaultShard.whenReady(
+        new OwnMembership(loop, self, defaultShard.membership(), peerUrls, problems, stored)::read);
   }
 
   private void read() {
-    node.defaultShard().membership().list(true, reply());
+    membership.list(true, reply());
   }
 
   private Reply<Answer<List<Member>>> reply() {
@@ -49,14 +66,13 @@ public final class OwnMembership {
   }
 
   private void compare(List<Member> members) {
-    var membership = node.defaultShard().membership();
     for (var member : members) {
-      if (member.id() == node.id() && !member.peerUrls().equals(peerUrls)) {
-        membership.update(node.id(), peerUrls, reply());
-      } else if (member.id() == node.id()) {
+      if (member.id() == self && !member.peerUrls().equals(peerUrls)) {
+        membership.update(self, peerUrls, reply());
+      } else if (member.id() == self) {
         stored.run();
         if (member.learner()) {
-          membership.promote(node.id(), reply());
+          membership.promote(self, reply());
         }
       }
     }
@@ -71,6 +87,6 @@ public final class OwnMembership {
       lastProblem = problem;
       problems.accept(problem);
     }
-    node.env().loop().after(RETRY, this::read);
+    loop.after(RETRY, this::read);
   }
 }

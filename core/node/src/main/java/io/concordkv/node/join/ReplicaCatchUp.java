@@ -2,12 +2,13 @@ package io.concordkv.node.join;
 
 import io.concordkv.base.env.Env;
 import io.concordkv.node.HostedShard;
-import io.concordkv.node.Node;
+import io.concordkv.node.LocalShards;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +31,7 @@ public final class ReplicaCatchUp {
   private static final int MAX_NAMED = 10;
 
   private final Env env;
-  private final Node node;
+  private final LocalShards shards;
   private final VoterConnections connections;
   private final TreeSet<Long> current = new TreeSet<>();
   private final TreeSet<Long> reading = new TreeSet<>();
@@ -43,16 +44,16 @@ public final class ReplicaCatchUp {
 
   private boolean stopped;
 
-  private ReplicaCatchUp(Node node) {
-    env = node.env();
-    this.node = node;
-    connections = new VoterConnections(node);
+  private ReplicaCatchUp(Env env, LocalShards shards, ClusterPlacement placement) {
+    this.env = env;
+    this.shards = shards;
+    connections = new VoterConnections(env, shards.loop(), placement);
   }
 
-  /// Any thread may call it.
-  public static ReplicaCatchUp start(Node node) {
-    var catchUp = new ReplicaCatchUp(node);
-    node.defaultShard().whenReady(catchUp::sweep);
+  /// Starts the wait. Any thread may call it.
+  public static ReplicaCatchUp start(Env env, LocalShards shards, ClusterPlacement placement) {
+    var catchUp = new ReplicaCatchUp(env, shards, placement);
+    shards.defaultShard().whenReady(catchUp::sweep);
     return catchUp;
   }
 
@@ -75,7 +76,7 @@ public final class ReplicaCatchUp {
   }
 
   private void sweep() {
-    node.loop().inspect(this::advance, Reply.from(this::advanced, _ -> stopped = true));
+    shards.loop().inspect(this::advance, Reply.from(this::advanced, _ -> stopped = true));
   }
 
   private void advanced(boolean done) {
@@ -87,7 +88,7 @@ public final class ReplicaCatchUp {
   }
 
   private boolean advance() {
-    var cluster = node.defaultShard();
+    var cluster = shards.defaultShard();
     if (cluster.memberType() != MemberType.VOTER) {
       // No other keyspace needs its data.
       behind = List.of();
@@ -113,14 +114,14 @@ public final class ReplicaCatchUp {
       return false;
     }
     boolean patient = env.clock().nanos() - sinceNanos < PATIENCE.toNanos();
-    if (!shard.placement().contains(node.id())) {
+    if (!shard.placement().contains(shards.member())) {
       return patient && lacksReplica(shard);
     }
-    var hosted = node.hosted(shard.id());
+    var hosted = shards.find(shard.id());
     if (hosted == null || hosted.replica().status().leader() == 0) {
       return patient;
     }
-    if (hosted.replica().status().configuration().voters().contains(node.id())) {
+    if (hosted.replica().status().configuration().voters().contains(shards.member())) {
       read(hosted);
     }
     return true;
@@ -128,7 +129,7 @@ public final class ReplicaCatchUp {
 
   /// Whether a replica is about to be placed, perhaps here, as after the replacement of a member.
   private boolean lacksReplica(ShardDescriptor shard) {
-    var cluster = node.defaultShard().stateMachine();
+    var cluster = shards.defaultShard().stateMachine();
     var keyspace = cluster.shardMap().keyspace(shard.keyspace());
     var voters =
         cluster.members().stream()

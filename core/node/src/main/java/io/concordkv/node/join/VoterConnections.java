@@ -1,7 +1,9 @@
 package io.concordkv.node.join;
 
-import io.concordkv.node.Node;
+import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.control.ClusterPlacement;
+import io.concordkv.node.requests.NodeLoop;
 import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +20,9 @@ final class VoterConnections {
 
   private static final Duration RETRY = Duration.ofMillis(500);
 
-  private final Node node;
+  private final Env env;
+  private final NodeLoop loop;
+  private final ClusterPlacement placement;
 
   /// The reason why the wait goes on, or empty once it has ended.
   private String problem = "the connections to the other voters are not checked yet";
@@ -26,12 +30,14 @@ final class VoterConnections {
   /// The start of the wait.
   private long sinceNanos;
 
-  VoterConnections(Node node) {
-    this.node = node;
+  VoterConnections(Env env, NodeLoop loop, ClusterPlacement placement) {
+    this.env = env;
+    this.loop = loop;
+    this.placement = placement;
   }
 
   void start() {
-    sinceNanos = node.env().clock().nanos();
+    sinceNanos = env.clock().nanos();
     survey();
   }
 
@@ -42,14 +48,12 @@ final class VoterConnections {
 
   private void survey() {
     // A stopped node rejects the inspection, which ends the retries.
-    node.loop()
-        .inspect(
-            node::placement,
-            Reply.from(placement -> placement.unreachedVoters(this::surveyed), _ -> {}));
+    loop.inspect(
+        () -> placement, Reply.from(_ -> placement.unreachedVoters(this::surveyed), _ -> {}));
   }
 
   private void surveyed(List<Member> unreached) {
-    if (unreached.isEmpty() || node.env().clock().nanos() - sinceNanos >= PATIENCE.toNanos()) {
+    if (unreached.isEmpty() || env.clock().nanos() - sinceNanos >= PATIENCE.toNanos()) {
       problem = "";
     } else {
       problem =
@@ -57,7 +61,7 @@ final class VoterConnections {
               + unreached.stream()
                   .map(each -> each.started() ? each.name() : Long.toHexString(each.id()))
                   .collect(Collectors.joining(", "));
-      node.env().loop().after(RETRY, this::survey);
+      env.loop().after(RETRY, this::survey);
     }
   }
 }

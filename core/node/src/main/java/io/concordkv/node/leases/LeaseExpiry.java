@@ -40,7 +40,7 @@ public final class LeaseExpiry implements ShardComponent {
   private final SplitTable split;
 
   /// Follows the leases whose home is another shard, or null outside sharded keyspaces.
-  private @Nullable LeaseCopies copies;
+  private final @Nullable LeaseCopies copies;
 
   private final TreeMap<Long, Long> retryNanosByLease = new TreeMap<>();
 
@@ -59,7 +59,8 @@ public final class LeaseExpiry implements ShardComponent {
   /// Whether the shard has refused renewals since the last sweep that could revoke.
   private boolean refused;
 
-  public LeaseExpiry(Env env, ShardStateMachine shard, PendingWrites writes) {
+  public LeaseExpiry(
+      Env env, ShardStateMachine shard, PendingWrites writes, @Nullable LeaseHomes homes) {
     batchLeases = env.limit("lease/revocations", BATCH, 3);
     this.env = env;
     this.shard = shard;
@@ -67,10 +68,7 @@ public final class LeaseExpiry implements ShardComponent {
     store = shard.store();
     this.writes = writes;
     split = shard.tables().split();
-  }
-
-  void follow(LeaseHomes homes) {
-    copies = new LeaseCopies(env, lessor, homes);
+    copies = homes == null ? null : new LeaseCopies(env, lessor, homes);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Builds the parts of a shard that serve leases.
 public final class ShardLeases {
@@ -17,18 +18,20 @@ public final class ShardLeases {
 
   /// @param firstQuestion the number of the first question, different after each start of the node
   /// @param quota may refuse a grant
+  /// @param homes the home shards of copied leases, or null if the keyspace is not sharded
   public ShardLeases(
       ShardContext shard,
       long firstQuestion,
       RequestGuard guard,
       RequestAdmission limits,
-      ChangeGuard quota) {
+      ChangeGuard quota,
+      @Nullable LeaseHomes homes) {
     var env = shard.env();
     var writes = shard.writes();
     checkpoints = new LeaseCheckpoints(shard);
     queries = new LeaseQueries(shard, firstQuestion, checkpoints);
     time = new LeaseTimeKeeper(shard, queries::renewalsNeedLog);
-    expiry = new LeaseExpiry(env, shard.state(), writes);
+    expiry = new LeaseExpiry(env, shard.state(), writes, homes);
     var grants = new LeaseGrants(env, shard.config(), shard.state().store(), writes, quota);
     requests =
         new LeaseRequests(
@@ -52,10 +55,5 @@ public final class ShardLeases {
   /// The number of questions that wait for the leader.
   public int openQuestions() {
     return queries.size();
-  }
-
-  /// Lets the copies of leases end with their originals.
-  public void follow(LeaseHomes homes) {
-    expiry.follow(homes);
   }
 }

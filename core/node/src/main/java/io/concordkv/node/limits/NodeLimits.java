@@ -47,7 +47,7 @@ public final class NodeLimits {
   final StateMemory state;
   final DiskReserve disk;
   final RecentPairs.Pool recentPairs;
-  final HashingLimit hashing = new HashingLimit();
+  private final HashingLimit hashing = new HashingLimit();
   private final MemoryCharge caches;
   private final long blockBytes;
   private final TreeMap<Long, ShardAccount> shards = new TreeMap<>();
@@ -72,13 +72,21 @@ public final class NodeLimits {
     blockBytes = config.lsm().cache().blockBytes();
   }
 
-  /// Counts a shard of `keyspace` from now on. Call it before the shard applies an entry.
-  public void add(long shard, int keyspace, Parts parts) {
+  /// The limit of concurrent hashes for a shard of `keyspace`. The default keyspace gets a limit of
+  /// its own, so that tenants cannot delay its hashes.
+  public HashingLimit hashing(int keyspace) {
+    return keyspace == KeyspaceDescriptor.DEFAULT.id() ? new HashingLimit() : hashing;
+  }
+
+  /// Counts a shard of `keyspace` from now on, and returns its account. The shard needs the account
+  /// before it applies an entry.
+  public ShardAccount add(long shard, int keyspace, Parts parts) {
     var sums = keyspaces.computeIfAbsent(keyspace, _ -> new KeyspaceSums());
     sums.shards++;
     var account = new ShardAccount(this, keyspace, sums, parts);
     shards.put(shard, account);
     account.open();
+    return account;
   }
 
   /// Releases everything that a shard holds, if it is counted.

@@ -1,7 +1,6 @@
 package io.concordkv.node.limits;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.maintenance.MemberLimits;
 import io.concordkv.node.maintenance.ReplicatedMaintenance;
 import io.concordkv.node.maintenance.StorageQuota;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reports the memory and the files of one shard to the [NodeLimits], and carries out their
 /// decisions. On the loop.
-final class ShardAccount implements ApplyPace.Account, MemberLimits {
+public final class ShardAccount implements ApplyPace.Account, MemberLimits {
   /// The sums of the shards of one keyspace on this node.
   static final class KeyspaceSums {
     int shards;
@@ -74,13 +73,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
 
   void open() {
     node.state.add(0, 1);
-    shard.pace().reportTo(this);
     shard.store().shareCache(node.recentPairs);
-    // The default keyspace keeps a limit of its own, so that tenants cannot delay its hashes.
-    if (keyspace != KeyspaceDescriptor.DEFAULT.id()) {
-      shard.purges().hashes().share(node.hashing);
-    }
-    quota.enforce(this);
     engine.observeFlushes(() -> node.env.loop().post(this::flushed));
     flushed();
     setState(residentBytes());

@@ -37,7 +37,7 @@ public final class ReplicatedMaintenance implements ShardComponent {
   private final BooleanSupplier witness;
   private final AutoCompaction compaction;
   private final SpaceReclaimer space;
-  private BooleanSupplier storesAges = () -> false;
+  private final BooleanSupplier storesAges;
 
   /// Whether a purge step is in the log, or the pause after it is running.
   private boolean purging;
@@ -63,13 +63,16 @@ public final class ReplicatedMaintenance implements ShardComponent {
   private boolean closed;
 
   /// @param witness whether this node is a witness, which receives no commands
+  /// @param storesAges whether periodic compaction may store the ages of revisions
   public ReplicatedMaintenance(
       Env env,
       BackgroundLimits background,
       ShardStateMachine shard,
       PendingWrites writes,
       BooleanSupplier witness,
-      SpaceReclaimer space) {
+      SpaceReclaimer space,
+      BooleanSupplier storesAges) {
+    this.storesAges = storesAges;
     this.space = space;
     this.env = env;
     this.shard = shard;
@@ -145,11 +148,6 @@ public final class ReplicatedMaintenance implements ShardComponent {
                   purging = false;
                   purge();
                 });
-  }
-
-  /// Lets periodic compaction store the ages of revisions once `finalized` is true. Internal.
-  public void storeAgesIf(BooleanSupplier finalized) {
-    storesAges = finalized;
   }
 
   /// Frees disk space soon, because the node lacks room.

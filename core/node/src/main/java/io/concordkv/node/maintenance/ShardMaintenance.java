@@ -7,6 +7,7 @@ import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.replica.SharedLog;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// Builds the parts of a shard that compact, limit, compare and save its data.
@@ -24,21 +25,26 @@ public final class ShardMaintenance {
   /// @param directory the directory of the shard in the data directory
   /// @param scans reads that report damage
   /// @param declarations returns the indexes, validators and series of the keyspace
+  /// @param memberLimits returns the member's memory and disk limits for this shard
+  /// @param storesAges whether the cluster is finalized at a level with the ages of revisions
   public ShardMaintenance(
       ShardContext shard,
       String directory,
       StateScans scans,
       SharedLog log,
       KeyspaceReads keys,
-      Supplier<List<Declaration>> declarations) {
+      Supplier<List<Declaration>> declarations,
+      Supplier<? extends MemberLimits> memberLimits,
+      BooleanSupplier storesAges) {
     var env = shard.env();
     var limits = shard.config().background();
     var state = shard.state();
     var replica = shard.replica();
     var writes = shard.writes();
     space = new SpaceReclaimer(shard, log);
-    files = new ReplicatedMaintenance(env, limits, state, writes, shard.witness(), space);
-    quota = new StorageQuota(scans, shard.self(), limits.quotaBytes(), state, writes);
+    files =
+        new ReplicatedMaintenance(env, limits, state, writes, shard.witness(), space, storesAges);
+    quota = new StorageQuota(scans, shard.self(), limits.quotaBytes(), state, writes, memberLimits);
     compactionWaiters = new CompactionWaiters(shard.config(), env.clock(), state);
     alarms =
         new ClusterAlarms(shard.dispatcher(), state, shard.admission(), writes, shard.headers());

@@ -2,7 +2,6 @@ package io.concordkv.node.maintenance;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.store.SupersededScan;
 import io.concordkv.node.api.Reply;
@@ -15,6 +14,7 @@ import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.SpaceCost;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which changes this member accepts: those that the active alarms allow and that fit into
@@ -32,7 +32,7 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   private final ShardStateMachine shard;
   private final PendingWrites writes;
   private final Alarm alarm;
-  private final LateBound<MemberLimits> limits = new LateBound<>("the member's limits");
+  private final Supplier<? extends MemberLimits> limits;
 
   /// The quota in bytes, or 0 if there is none.
   private long quotaBytes;
@@ -59,8 +59,16 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
 
   /// @param self the id of this member
   /// @param quotaBytes the quota, or 0 for none
+  /// @param limits returns the member's memory and disk limits, which are checked before the quota.
+  ///   They raise this quota's alarm, so they are built after it
   public StorageQuota(
-      StateScans scans, long self, long quotaBytes, ShardStateMachine shard, PendingWrites writes) {
+      StateScans scans,
+      long self,
+      long quotaBytes,
+      ShardStateMachine shard,
+      PendingWrites writes,
+      Supplier<? extends MemberLimits> limits) {
+    this.limits = limits;
     this.scans = scans;
     this.quotaBytes = quotaBytes;
     this.shard = shard;
@@ -181,12 +189,6 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   /// The limit of this member that a second copy of the shard would exceed, or null if it fits.
   public @Nullable ConcordException copyRefusal() {
     return limits.get().refusal(Math.max(1, usedBytes()), shard.store()::residentBytes);
-  }
-
-  /// Sets the member's memory and disk limits, which are checked before the quota. They raise this
-  /// quota's alarm, so the constructor cannot take them.
-  public void enforce(MemberLimits memberLimits) {
-    limits.set(memberLimits);
   }
 
   /// The memory by which the keyspace may still grow on this member.

@@ -40,7 +40,7 @@ public final class ClusterMembership {
   private final Supplier<Header> header;
 
   /// Returns the keyspaces that still need a member, for the error of its removal.
-  private LongFunction<List<String>> stranded = _ -> List.of();
+  private final LongFunction<List<String>> stranded;
 
   /// The result of adding a member.
   public record Added(Member member, List<Member> members) {
@@ -65,18 +65,15 @@ public final class ClusterMembership {
       ShardStateMachine shard,
       LinearizableReads reads,
       PendingWrites writes,
-      Supplier<Header> header) {
+      Supplier<Header> header,
+      LongFunction<List<String>> stranded) {
+    this.stranded = stranded;
     this.env = env;
     this.requests = requests;
     this.shard = shard;
     this.reads = reads;
     this.writes = writes;
     this.header = header;
-  }
-
-  /// Sets the source of the names of the keyspaces that wait for a member to regain their quorum.
-  public void explainWith(LongFunction<List<String>> stranded) {
-    this.stranded = stranded;
   }
 
   public void list(boolean linearizable, Reply<Answer<List<Member>>> reply) {

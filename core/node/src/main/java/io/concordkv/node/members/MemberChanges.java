@@ -50,7 +50,7 @@ public final class MemberChanges implements ShardComponent {
 
   /// Decides whether the keyspaces can do without a member. Only the default shard has such a
   /// check.
-  private DepartureCheck departures = DepartureCheck.NONE;
+  private final DepartureCheck departures;
 
   public MemberChanges(
       Clock clock,
@@ -58,7 +58,9 @@ public final class MemberChanges implements ShardComponent {
       ShardStateMachine shard,
       Replica replica,
       Transport transport,
-      boolean returning) {
+      boolean returning,
+      DepartureCheck departures) {
+    this.departures = departures;
     this.returning = returning;
     this.clock = clock;
     this.rules = rules;
@@ -72,11 +74,6 @@ public final class MemberChanges implements ShardComponent {
   /// The fence that changes of the shard map have to pass.
   public DepartureFence fence() {
     return fence;
-  }
-
-  /// Asks `check` before members leave.
-  public void checkWith(DepartureCheck check) {
-    departures = check;
   }
 
   /// Updates the connection times of the members.

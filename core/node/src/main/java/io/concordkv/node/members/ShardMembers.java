@@ -4,6 +4,7 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.requests.ShardContext;
 import java.util.List;
+import java.util.function.LongFunction;
 
 /// Builds the parts of a shard that list and change its members.
 public final class ShardMembers {
@@ -12,8 +13,13 @@ public final class ShardMembers {
   private final ClusterMembership requests;
 
   /// @param changes the checks of the leader. The path of writes needs them, so they exist already
+  /// @param stranded returns the keyspaces that wait for a member to regain their quorum
   public ShardMembers(
-      ShardContext shard, MemberChanges changes, MemberIdentity identity, Bootstrap bootstrap) {
+      ShardContext shard,
+      MemberChanges changes,
+      MemberIdentity identity,
+      Bootstrap bootstrap,
+      LongFunction<List<String>> stranded) {
     this.changes = changes;
     maintenance =
         new MembershipMaintenance(
@@ -32,15 +38,12 @@ public final class ShardMembers {
             shard.state(),
             shard.reads(),
             shard.writes(),
-            () -> shard.headers().of(0));
+            () -> shard.headers().of(0),
+            stranded);
   }
 
   public List<ShardComponent> components() {
     return List.of(maintenance, changes);
-  }
-
-  public MemberChanges changes() {
-    return changes;
   }
 
   public MembershipMaintenance maintenance() {

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// Decides whether members may leave the cluster without a loss for the keyspaces.
 @FunctionalInterface
 public interface DepartureCheck {
+  /// The check for the Raft group of a keyspace, whose members stay in the cluster.
   DepartureCheck NONE = (_, _) -> null;
 
   /// Returns the reason why the members may not leave yet; null: they may. After a refusal, their

@@ -5,6 +5,7 @@ import io.concordkv.raft.Entry;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// Delays the batches of a shard while its engine or its node has too much unflushed data. It never
 /// changes what is applied.
@@ -25,50 +26,39 @@ public final class ApplyPace {
     void changed(long addedBytes);
 
     /// The memory that memtables can get before entries have to wait.
-    default long roomBytes() {
-      return Long.MAX_VALUE;
-    }
-  }
-
-  private static final class NoAccount implements Account {
-    @Override
-    public boolean holds(List<Entry> next, Runnable proceed) {
-      return false;
-    }
-
-    @Override
-    public void changed(long addedBytes) {}
+    long roomBytes();
   }
 
   private final Scheduler loop;
   private final LsmEngine engine;
   private final Runnable proceed;
 
-  /// The node's limits. There are none until the node has added the shard.
-  private Account account = new NoAccount();
+  private final Supplier<? extends Account> account;
 
   private boolean closed;
 
   /// @param proceed ends a delay
-  ApplyPace(Scheduler loop, LsmEngine engine, FlushSchedule schedule, Runnable proceed) {
-    engine.pace().follow(schedule::filled, () -> account.roomBytes());
+  ApplyPace(
+      Scheduler loop,
+      LsmEngine engine,
+      FlushSchedule schedule,
+      Supplier<? extends Account> account,
+      Runnable proceed) {
+    this.account = account;
+    engine.pace().follow(schedule::filled, () -> account.get().roomBytes());
     this.loop = loop;
     this.engine = engine;
     this.proceed = proceed;
   }
 
-  public void reportTo(Account next) {
-    account = next;
-  }
-
   /// Whether the batch that begins with `next` has to wait.
   boolean holds(List<Entry> next) {
-    return account.holds(next, proceed);
+    return account.get().holds(next, proceed);
   }
 
   /// A snapshot has replaced the state.
   void restored() {
-    account.changed(0);
+    account.get().changed(0);
   }
 
   /// Proceeds after a batch whose results are published: later if the engine throttles writes or is
@@ -76,7 +66,7 @@ public final class ApplyPace {
   ///
   /// @param addedBytes as in [Account#changed]
   void applied(long addedBytes) {
-    account.changed(addedBytes);
+    account.get().changed(addedBytes);
     delay();
   }
 

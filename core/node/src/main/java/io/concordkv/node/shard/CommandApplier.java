@@ -121,17 +121,20 @@ final class CommandApplier {
       SnapshotMark applied,
       FlushSchedule flushSchedule,
       List<ApplyObserver> observers,
-      ShardListener listener) {
+      ShardListener listener,
+      NodeLinks node) {
     this.applied = applied;
     this.flushSchedule = flushSchedule;
     this.observers = List.copyOf(observers);
     this.listener = listener;
     shard = target;
     engine = target.engine;
-    pace = new ApplyPace(env.loop(), engine, flushSchedule, this::proceed);
+    pace = new ApplyPace(env.loop(), engine, flushSchedule, node.account(), this::proceed);
     measures = new ApplyMeasures(env);
     var files = new LsmFootprint(engine);
-    purges = new PurgeSearch(env, shard.store, () -> files.tableBytes() + files.valueFileBytes());
+    purges =
+        new PurgeSearch(
+            env, shard.store, () -> files.tableBytes() + files.valueFileBytes(), node.hashing());
     flushPoints = new FlushPoints(applied);
     batches = new ApplyBatches(flushSchedule, shard.rules);
     var store = new BatchStore(env, shard, this.observers, this::interrupt, () -> closed);

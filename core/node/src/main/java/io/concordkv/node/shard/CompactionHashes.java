@@ -34,7 +34,7 @@ public final class CompactionHashes {
   private final TreeMap<Long, Running> running = new TreeMap<>();
 
   /// The limit of concurrent hashes, which several shards may share.
-  private HashingLimit limit = new HashingLimit();
+  private final HashingLimit limit;
 
   /// The last revision whose hash was started.
   private long compactRevision;
@@ -44,17 +44,13 @@ public final class CompactionHashes {
 
   private boolean closed;
 
-  private record Running(HashingLimit limit, long storeBytes, List<Runnable> waiting) {}
+  private record Running(long storeBytes, List<Runnable> waiting) {}
 
-  CompactionHashes(Env env, MvccStore store, LongSupplier fileBytes) {
+  CompactionHashes(Env env, MvccStore store, LongSupplier fileBytes, HashingLimit limit) {
+    this.limit = limit;
     this.fileBytes = fileBytes;
     this.env = env;
     this.store = store;
-  }
-
-  /// Counts later hashes towards a limit that other stores have, too.
-  public void share(HashingLimit common) {
-    limit = common;
   }
 
   /// Starts a hash if the store has just been compacted. Call it after each change.
@@ -79,7 +75,7 @@ public final class CompactionHashes {
     if (hasher == null) {
       limit.release(bytes);
     } else {
-      running.put(revision, new Running(limit, bytes, new ArrayList<>()));
+      running.put(revision, new Running(bytes, new ArrayList<>()));
       step(hasher, revision, era, MAX_STEPS);
     }
   }
@@ -118,7 +114,7 @@ public final class CompactionHashes {
   private void end(KeyspaceHasher hasher, long revision) {
     hasher.close();
     var ended = Objects.requireNonNull(running.remove(revision));
-    ended.limit.release(ended.storeBytes);
+    limit.release(ended.storeBytes);
     if (!closed) {
       ended.waiting.forEach(Runnable::run);
     }

@@ -38,10 +38,10 @@ public final class PurgeSearch {
 
   private boolean closed;
 
-  PurgeSearch(Env env, MvccStore store, LongSupplier fileBytes) {
+  PurgeSearch(Env env, MvccStore store, LongSupplier fileBytes, HashingLimit hashing) {
     this.env = env;
     this.store = store;
-    hashes = new CompactionHashes(env, store, fileBytes);
+    hashes = new CompactionHashes(env, store, fileBytes, hashing);
   }
 
   /// The hashes of the rows before their purge.

@@ -5,6 +5,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Revision;
@@ -29,6 +30,7 @@ import io.concordkv.node.table.ApplyObserver;
 import io.concordkv.node.table.ClusterNotices;
 import io.concordkv.node.table.Member;
 import io.concordkv.node.table.MemberTable;
+import io.concordkv.node.table.ShardData;
 import io.concordkv.node.table.ShardKeys;
 import io.concordkv.node.table.ShardTables;
 import io.concordkv.raft.Entry;
@@ -98,27 +100,37 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
       Duration leaseGrace,
       SnapshotMark start,
       ShardListener listener,
-      Supplier<@Nullable ConcordException> clusterRefusal) {
-    this.clusterRefusal = clusterRefusal;
+      NodeLinks node) {
+    clusterRefusal = node.clusterRefusal();
     this.env = env;
     this.engine = engine;
     this.snapshotChunkBytes = snapshotChunkBytes;
     this.leaseGrace = leaseGrace;
     this.listener = listener;
     var stored = ShardKeys.applied(engine);
-    tables = new ShardTables(env.clock(), id -> store().lease(id) != null);
+    var data = new LateBound<ShardData>("the keys and transactions of a shard");
+    tables = new ShardTables(env.clock(), id -> store().lease(id) != null, data::get);
     tables.load(engine);
     members = tables.members();
     store = new MvccStore(engine, mvcc, !ShardJournal.isLoading(engine));
     loadJournal();
     rules = new OperationRules(tables.auth(), store::leaseKeys);
-    transactions = new StoredTransactions(store, tables::refusal, rules, () -> applied().last());
+    var split = tables.split();
+    transactions =
+        new StoredTransactions(
+            store,
+            tables::refusal,
+            rules,
+            () -> applied().last(),
+            split::pausesStep,
+            node.barriers());
     transactions.load(engine.view()).get().run();
-    tables.connectResults(() -> journal.isLoading() ? null : transactions.results());
     watches = new WatchHub(store, env, watch, listener::damaged);
     watches.endWhile(this::watchEndReason);
     lessor = new Lessor(env.clock());
-    tables.split().connect(store, transactions, this::resume);
+    data.set(new ShardData(store, transactions, journal, this::resume));
+    store.keepRows(split.isRunning());
+    split.observe(() -> store.keepRows(split.isRunning()));
     var observers = new ArrayList<>(tables.observers());
     observers.add(new WatchFeed(watches));
     var target =
@@ -126,7 +138,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
             engine, store, tables, transactions, rules, lessor, journal, new AsCopy());
     applier =
         new CommandApplier(
-            env, target, stored == null ? start : stored, flushSchedule, observers, listener);
+            env, target, stored == null ? start : stored, flushSchedule, observers, listener, node);
   }
 
   private record WatchFeed(WatchHub watches) implements ApplyObserver {
@@ -271,10 +283,6 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   public MvccStore store() {
     return store;
-  }
-
-  public ApplyPace pace() {
-    return applier.pace();
   }
 
   public PurgeSearch purges() {
@@ -461,7 +469,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     listener.shardMapChanged();
     resume();
     transactions.tellReleases();
-    pace().restored();
+    applier.pace().restored();
     done.run();
   }
 

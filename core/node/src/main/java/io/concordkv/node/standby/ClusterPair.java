@@ -1,5 +1,6 @@
 package io.concordkv.node.standby;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.Completion;
@@ -75,7 +76,11 @@ public final class ClusterPair implements Standby, NodeComponent {
     commands = new PairCommands(journals, watch, hold, clones);
     setup = new PairSetup(journals, watch, hold, commands);
     diagnosis = new PairDiagnosis(journals, watch, driver, clones);
-    journals.registerPairStatus(() -> CallPayloads.encode(localStatus()::write));
+  }
+
+  /// This member's response to `MemberCall.PAIR_STATUS`. On the loop.
+  public Bytes encodedStatus() {
+    return CallPayloads.encode(localStatus()::write);
   }
 
   /// The error for calls that only a primary serves; null: this member serves them. On the loop.

@@ -58,7 +58,7 @@ public final class MembershipReset {
     }
     var journal = new ShardJournal();
     journal.load(engine);
-    var tables = new ShardTables(clock, _ -> true);
+    var tables = ShardTables.offline(clock, _ -> true);
     tables.load(engine);
     if (journal.isLoading() || tables.shadow().mode() == ShadowMode.LOADING) {
       throw new ConcordException(

@@ -15,7 +15,6 @@ import io.concordkv.node.cluster.ShardMapDraft;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.RevisionAges;
-import io.concordkv.node.intent.WriteResults;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
@@ -43,7 +42,6 @@ public final class ShardTables {
   private final UpgradeTable upgrade = add(new UpgradeTable());
   private final ShadowTable shadow = add(new ShadowTable());
   private final RevisionAgeTable ages = add(new RevisionAgeTable());
-  private final WriteResultTable results;
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
   private final ArrayDeque<Long> mapChangeMillis = new ArrayDeque<>(0);
@@ -52,12 +50,24 @@ public final class ShardTables {
   ///
   /// @param clock ends the sessions of users, which are not stored
   /// @param leaseExists whether a lease exists in the state to which commands are applied
-  public ShardTables(Clock clock, LongPredicate leaseExists) {
+  /// @param data returns the rest of the state, which is built after the tables
+  public ShardTables(Clock clock, LongPredicate leaseExists, Supplier<ShardData> data) {
     leaseTimes = add(new LeaseTimes(leaseExists));
-    split = add(new SplitTable(notices, leaseTimes));
-    results = add(new WriteResultTable(split));
+    split = add(new SplitTable(notices, leaseTimes, data));
+    all.add(new WriteResultTable(split, data));
     all.add(new ShardGrowthTable());
     auth = add(new AuthTable(new AuthStore(new UserSessions(clock))));
+  }
+
+  /// Empty tables for a tool that opens a stored state. They cannot apply the commands for splits
+  /// and for the expiry of results.
+  public static ShardTables offline(Clock clock, LongPredicate leaseExists) {
+    return new ShardTables(
+        clock,
+        leaseExists,
+        () -> {
+          throw new InvariantError("only a running shard applies splits and expires results");
+        });
   }
 
   private <T extends ReplicatedTable<?>> T add(T table) {
@@ -115,11 +125,6 @@ public final class ShardTables {
   public @Nullable ErrorCode refusal(Mutation change) {
     var refusal = shadow.refusal();
     return refusal == null ? notices.refusal(change) : refusal;
-  }
-
-  /// @param stored returns null while the shard has only a part of a base
-  public void connectResults(Supplier<@Nullable WriteResults> stored) {
-    results.results.set(stored);
   }
 
   /// Whether members store the idempotency keys of all writes. Only in shard 1.

@@ -5,19 +5,17 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Revision;
-import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.PartialCopy;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.SplitCommand;
 import io.concordkv.node.command.SplitCommand.Phase;
-import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.intent.TransactionKeys;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The part of a shard in splits: its phase as a parent, and its progress as a half. A shard can be
@@ -25,14 +23,11 @@ import org.jspecify.annotations.Nullable;
 public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObserver {
   public static final Bytes KEY = ShardKeys.named("split").finish();
 
-  private record Parts(MvccStore store, StoredTransactions transactions, Runnable opened) {}
-
   private final ClusterNotices notices;
   private final LeaseTimes leaseTimes;
   private final List<Runnable> observers = new ArrayList<>();
 
-  /// The rest of the shard's state, or null until it is open.
-  private @Nullable Parts parts;
+  private final Supplier<ShardData> data;
 
   /// The id of the lower half in this shard's last split.
   private long lowerHalf;
@@ -58,18 +53,17 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
   /// Whether the current batch starts or ends the service of the shard.
   private boolean switched;
 
-  SplitTable(ClusterNotices notices, LeaseTimes leaseTimes) {
+  SplitTable(ClusterNotices notices, LeaseTimes leaseTimes, Supplier<ShardData> data) {
+    this.data = data;
     this.notices = notices;
     this.leaseTimes = leaseTimes;
   }
 
-  /// Sets the state that the commands change.
+  /// Whether a split refuses the steps that prepare or decide a transaction.
   ///
-  /// @param opened runs when a half is complete, or a frozen parent serves again
-  public void connect(MvccStore store, StoredTransactions transactions, Runnable opened) {
-    parts = new Parts(store, transactions, opened);
-    store.keepRows(isRunning());
-    transactions.pauseWhile(kept -> !serves() || (phase == Phase.DRAINING && !kept));
+  /// @param kept whether the step only stores one of the `KeptRecords`
+  public boolean pausesStep(boolean kept) {
+    return !serves() || (phase == Phase.DRAINING && !kept);
   }
 
   /// Runs `observer` when [#serves] may have changed. The rest of the state may still be loading.
@@ -132,16 +126,14 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
     position = PartialCopy.Position.read(in);
     filled = in.flag();
     in.end();
-    if (parts != null) {
-      parts.store.keepRows(isRunning());
-    }
+
     observers.forEach(Runnable::run);
   }
 
   @Override
   public @Nullable ErrorCode apply(
       SplitCommand command, Principal by, long index, WriteBatch batch) {
-    var state = Objects.requireNonNull(parts);
+    var state = data.get();
     var refusal =
         switch (command) {
           case SplitCommand.Advance advance -> advance(advance, state);
@@ -160,32 +152,32 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
     return out.flag(filled).finish();
   }
 
-  private @Nullable ErrorCode advance(SplitCommand.Advance next, Parts state) {
+  private @Nullable ErrorCode advance(SplitCommand.Advance next, ShardData state) {
     boolean begins = next.lowerHalf() > lowerHalf && next.phase() == Phase.COPYING;
     boolean proceeds = next.lowerHalf() == lowerHalf && next.phase().compareTo(phase) > 0;
-    boolean early = next.phase() == Phase.FROZEN && !state.transactions.isDrained();
+    boolean early = next.phase() == Phase.FROZEN && !state.transactions().isDrained();
     if (early || !(begins || proceeds)) {
       return ErrorCode.CANNOT_SPLIT;
     }
     switched = phase == Phase.FROZEN || next.phase() == Phase.FROZEN;
     lowerHalf = next.lowerHalf();
     phase = next.phase();
-    baseRevision = begins ? state.store.revision() : baseRevision;
-    state.store.keepRows(isRunning());
+    baseRevision = begins ? state.store().revision() : baseRevision;
+    state.store().keepRows(isRunning());
     return null;
   }
 
   private @Nullable ErrorCode fill(
-      SplitCommand.Fill fill, Parts state, long index, WriteBatch batch) {
+      SplitCommand.Fill fill, ShardData state, long index, WriteBatch batch) {
     if (filled || fill.piece() != pieces) {
       return ErrorCode.CANNOT_SPLIT;
     } else if (notices.isFull()) {
       return ErrorCode.NO_SPACE;
     }
-    var keys = new PartialCopy.Receiver(state.store, batch);
+    var keys = new PartialCopy.Receiver(state.store(), batch);
     for (var row : fill.rows()) {
       if (TransactionKeys.ALL.contains(row.key())) {
-        state.transactions.inherit(row.key(), row.value(), index, batch);
+        state.transactions().inherit(row.key(), row.value(), index, batch);
       } else if (LeaseTimes.ROWS.contains(row.key())) {
         leaseTimes.inherit(row.key(), row.value(), batch);
       } else {
@@ -194,7 +186,7 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
     }
     pieces++;
     position = fill.next();
-    filled = !state.store.isIncomplete();
+    filled = !state.store().isIncomplete();
     switched = filled;
     return null;
   }
@@ -204,7 +196,7 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
     if (switched) {
       switched = false;
       if (serves()) {
-        Objects.requireNonNull(parts).opened.run();
+        data.get().opened().run();
       }
       observers.forEach(Runnable::run);
     }

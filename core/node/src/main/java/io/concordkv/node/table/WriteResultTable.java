@@ -1,7 +1,6 @@
 package io.concordkv.node.table;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.ArchiveResults;
 import io.concordkv.node.command.ResultExpiry;
@@ -15,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /// Applies each [ResultExpiry]. The shard loads its [WriteResults] with the outcomes of
 /// transactions.
 final class WriteResultTable implements ReplicatedTable<ResultExpiry> {
-  /// It supplies null while the engine has only a part of a base, which the memory does not match.
-  final LateBound<Supplier<@Nullable WriteResults>> results = new LateBound<>("write results");
+  private final Supplier<ShardData> data;
 
   private final SplitTable split;
 
-  WriteResultTable(SplitTable split) {
+  WriteResultTable(SplitTable split, Supplier<ShardData> data) {
+    this.data = data;
     this.split = split;
   }
 
@@ -35,14 +34,17 @@ final class WriteResultTable implements ReplicatedTable<ResultExpiry> {
   @Override
   public @Nullable ErrorCode apply(
       ResultExpiry command, Principal by, long index, WriteBatch batch) {
-    var stored = results.get().get();
-    if (stored == null) {
+    if (data.get().journal().isLoading()) {
+      // The engine has only a part of a base, which the memory does not match.
       return ErrorCode.COPY_OUTDATED;
     } else if (command instanceof ArchiveResults && !split.serves()) {
       // The halves get the archive of the frozen parent.
       return ErrorCode.SHARD_IS_SPLIT;
     }
-    stored.expire(command, split.isRunning() ? split.lowerHalf() : 0, batch);
+    data.get()
+        .transactions()
+        .results()
+        .expire(command, split.isRunning() ? split.lowerHalf() : 0, batch);
     return null;
   }
 

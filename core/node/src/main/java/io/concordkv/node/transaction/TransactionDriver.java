@@ -4,12 +4,12 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
+import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.intent.ReadBarriers;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.FrameKind;
@@ -184,16 +184,15 @@ public final class TransactionDriver implements Transactions, NodeComponent {
     }
   }
 
-  /// Returns the way to the leader of `shard` for reads that wait on this node.
-  public ReadBarriers barriers(long shard) {
-    return (read, startMillis, spans) -> {
-      var local = shards.apply(shard);
-      if (local != null && !closed) {
-        var rank = new TransactionRank(Priority.HIGH, startMillis, self, read);
-        var barrier = new ReadBarrier(rank, local.state().appliedIndex(), spans);
-        var _ = routes.sendToLeader(shard, new Barrier(barrier));
-      }
-    };
+  /// Tells the leader of `shard` that a read waits on this node, as `ReadBarriers.request`
+  /// describes.
+  public void requestBarrier(long shard, long read, long startMillis, List<Span> spans) {
+    var local = shards.apply(shard);
+    if (local != null && !closed) {
+      var rank = new TransactionRank(Priority.HIGH, startMillis, self, read);
+      var barrier = new ReadBarrier(rank, local.state().appliedIndex(), spans);
+      var _ = routes.sendToLeader(shard, new Barrier(barrier));
+    }
   }
 
   @Override

@@ -13,7 +13,10 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.shard.ApplyPace;
 import io.concordkv.node.shard.FlushSchedule;
+import io.concordkv.node.shard.HashingLimit;
+import io.concordkv.node.shard.NodeLinks;
 import io.concordkv.node.shard.ShardListener;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.MembershipReset;
@@ -71,7 +74,22 @@ final class TestShard implements ShardListener {
         Duration.ofSeconds(1),
         new SnapshotMark(LogPosition.START, Configuration.of(List.of(1L))),
         this,
-        () -> null);
+        new NodeLinks(() -> null, (_, _, _) -> {}, UnlimitedAccount::new, new HashingLimit()));
+  }
+
+  private static final class UnlimitedAccount implements ApplyPace.Account {
+    @Override
+    public boolean holds(List<Entry> next, Runnable proceed) {
+      return false;
+    }
+
+    @Override
+    public void changed(long addedBytes) {}
+
+    @Override
+    public long roomBytes() {
+      return Long.MAX_VALUE;
+    }
   }
 
   ShardStateMachine state() {

@@ -269,7 +269,7 @@ final class JoinTest {
     assertThatThrownBy(round::run).hasMessageContaining("which runs at " + at(3).url);
 
     var original = new JoinMessage.Locate(at(3).cluster, at(3).member, List.of(at(3).url), true);
-    assertThat(new MemberAdmission(node(3), List.of("http://copy:2380")).answer(original))
+    assertThat(JoiningMachines.admissionAt(node(3), "http://copy:2380").answer(original))
         .isInstanceOf(JoinMessage.Located.class);
   }
 

@@ -244,7 +244,7 @@ final class JoiningMachines {
     }
 
     ReplicaCatchUp catchUp() {
-      return ReplicaCatchUp.start(Objects.requireNonNull(node));
+      return startCatchUp(Objects.requireNonNull(node));
     }
 
     private void open(Bootstrap bootstrap) {
@@ -255,8 +255,14 @@ final class JoiningMachines {
       cluster = node.cluster();
       member = node.id();
       byMember.put(member, this);
-      admission = new MemberAdmission(node, List.of(url));
-      OwnMembership.complete(node, List.of(url), _ -> {}, () -> returning = null);
+      admission = admissionAt(node, url);
+      OwnMembership.complete(
+          node.env().loop(),
+          node.id(),
+          node.defaultShard(),
+          List.of(url),
+          _ -> {},
+          () -> returning = null);
       node.defaultShard().whenReady(() -> tookPart = true);
     }
 
@@ -388,5 +394,14 @@ final class JoiningMachines {
         }
       };
     }
+  }
+
+  static ReplicaCatchUp startCatchUp(Node node) {
+    return ReplicaCatchUp.start(node.env(), node.shards(), node.placement());
+  }
+
+  static MemberAdmission admissionAt(Node node, String url) {
+    return new MemberAdmission(
+        node.env().files(), node.defaultShard(), node::isConnected, List.of(url));
   }
 }

@@ -47,8 +47,8 @@ final class VoterConnectionsTest {
   void two_voters_are_first_ready_when_they_reach_each_other(MemberType type) {
     var third = add(type);
     separate(third);
-    var ofFollower = ReplicaCatchUp.start(follower.node());
-    var ofThird = ReplicaCatchUp.start(third.node());
+    var ofFollower = JoiningMachines.startCatchUp(follower.node());
+    var ofThird = JoiningMachines.startCatchUp(third.node());
     assertThat(problemAfter(DNS_CACHE, ofFollower)).endsWith("running voters: third");
     assertThat(problemAfter(MOMENT, ofThird)).endsWith("running voters: " + nodes.name(follower));
 
@@ -63,7 +63,7 @@ final class VoterConnectionsTest {
   @Test
   void a_voter_that_dies_is_no_longer_awaited() {
     separate(add(MemberType.VOTER));
-    var catchUp = ReplicaCatchUp.start(follower.node());
+    var catchUp = JoiningMachines.startCatchUp(follower.node());
     assertThat(problemAfter(MOMENT, catchUp)).endsWith("third");
     nodes.kill("third");
     assertThat(problemAfter(MOMENT, catchUp)).isEmpty();
@@ -73,20 +73,20 @@ final class VoterConnectionsTest {
   void a_member_is_ready_with_only_a_witness() {
     add(MemberType.WITNESS);
     nodes.kill(nodes.name(follower));
-    assertThat(problemAfter(MOMENT, ReplicaCatchUp.start(leader.node()))).isEmpty();
+    assertThat(problemAfter(MOMENT, JoiningMachines.startCatchUp(leader.node()))).isEmpty();
   }
 
   @Test
   void a_learner_is_not_awaited() {
     separate(add(MemberType.LEARNER));
-    assertThat(problemAfter(MOMENT, ReplicaCatchUp.start(follower.node()))).isEmpty();
+    assertThat(problemAfter(MOMENT, JoiningMachines.startCatchUp(follower.node()))).isEmpty();
   }
 
   @Test
   void a_missing_report_does_not_show_that_a_voter_is_down() {
     separate(add(MemberType.VOTER));
     leader.delays = (_, frame) -> FrameKind.LOAD.matches(frame) ? DNS_CACHE : Duration.ZERO;
-    var catchUp = ReplicaCatchUp.start(follower.node());
+    var catchUp = JoiningMachines.startCatchUp(follower.node());
     assertThat(problemAfter(Duration.ofSeconds(10), catchUp)).endsWith("third");
   }
 
@@ -98,9 +98,9 @@ final class VoterConnectionsTest {
             FrameKind.LOAD.matches(frame) && !frame.payload().isEmpty()
                 ? LoadReport.read(frame.payload()).withUnreached(List.of()).frame()
                 : frame;
-    assertThat(problemAfter(MOMENT, ReplicaCatchUp.start(follower.node()))).isEmpty();
+    assertThat(problemAfter(MOMENT, JoiningMachines.startCatchUp(follower.node()))).isEmpty();
     nodes.kill("third");
-    var catchUp = ReplicaCatchUp.start(follower.node());
+    var catchUp = JoiningMachines.startCatchUp(follower.node());
     assertThat(problemAfter(MOMENT, catchUp)).endsWith("third");
     assertThat(problemAfter(VoterConnections.PATIENCE, catchUp)).isEmpty();
   }

@@ -23,7 +23,7 @@ final class ShadowSnapshotTest {
   @EnumSource(names = {"OPEN", "FOLLOWING", "CLOSED"})
   void a_restored_snapshot_is_closed_if_the_clients_used_etcd(ShadowMode mode) {
     var env = new Simulation(1).withoutFaultSites().env("restored");
-    var shadow = new ShardTables(env.clock(), _ -> true).shadow();
+    var shadow = ShardTables.offline(env.clock(), _ -> true).shadow();
     try (var engine = LsmEngine.openDeterministic(env, "state", NodeConfig.DEFAULT.lsm())) {
       var rows = MembershipReset.begin(new WriteBatch(), false);
       var update = new ShadowCommand.Update(7, 0, 0, mode, false, 0, Bytes.of("report"));

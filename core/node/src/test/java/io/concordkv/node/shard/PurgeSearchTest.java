@@ -29,7 +29,7 @@ final class PurgeSearchTest {
   private final LsmEngine engine = LsmEngine.open(env, "data", LsmOptions.DEFAULT);
   private final AtomicInteger views = new AtomicInteger();
   private final MvccStore store = MvccStore.open(counted(), new MvccOptions(1, 1, 5, 16));
-  private final PurgeSearch search = new PurgeSearch(env, store, () -> 0);
+  private final PurgeSearch search = new PurgeSearch(env, store, () -> 0, new HashingLimit());
 
   @Test
   void no_search_begins_after_the_end() {

@@ -88,7 +88,8 @@ public final class BackupOperator {
       requireNonNull(node.up())
           .backups()
           .connect(
-              Map.of(NAME, new RepositoryWorker(env, thread, repository(store, env::entropy))));
+              Map.of(NAME, new RepositoryWorker(env, thread, repository(store, env::entropy))),
+              null);
     });
   }
 

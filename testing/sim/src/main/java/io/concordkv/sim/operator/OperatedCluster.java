@@ -79,7 +79,7 @@ final class OperatedCluster {
     terminal = simulation.env(name + "-terminal");
     // The checks compare reported times with those of writes.
     IntStream.range(0, size).forEach(i -> simulation.clock(name + i).drift(0));
-    site.onOpened((env, node) -> node.backups().connect(Map.of(TARGET, worker(env, target))));
+    site.onOpened((env, node) -> node.backups().connect(Map.of(TARGET, worker(env, target)), null));
   }
 
   private OperatedCluster(Simulation simulation, SimSite clone) {
@@ -93,7 +93,7 @@ final class OperatedCluster {
   void watchClocks() {
     site.onOpened((env, node) -> {
       node.watchClocks(_ -> {});
-      node.backups().connect(Map.of(TARGET, worker(env, target)));
+      node.backups().connect(Map.of(TARGET, worker(env, target)), null);
     });
   }
 

@@ -45,7 +45,7 @@ class BackupSchedulesTest {
   private void connect(String name, Repository repository) {
     node(sites.east)
         .backups()
-        .connect(Map.of(name, new RepositoryWorker(env(), env().workers(), repository)));
+        .connect(Map.of(name, new RepositoryWorker(env(), env().workers(), repository)), null);
   }
 
   private void schedule(String name, Repository repository) {
@@ -69,7 +69,7 @@ class BackupSchedulesTest {
   private void adopt(SimSite site, Repository repository) {
     var env = site.envs().getFirst();
     var backups = node(site).backups();
-    backups.connect(Map.of("a", new RepositoryWorker(env, env.workers(), repository)));
+    backups.connect(Map.of("a", new RepositoryWorker(env, env.workers(), repository)), null);
     var schedule = new BackupSchedule("a", 60_000, 60_000, 0, backups.nowMillis(), 0, true);
     sites.<Boolean>ask(reply -> backups.schedule("a", _ -> schedule, reply));
     sites.pass(5);
@@ -150,7 +150,7 @@ class BackupSchedulesTest {
     var nodes = three.east.nodes();
     for (int i = 0; i < nodes.size(); i++) {
       var worker = new RepositoryWorker(envs.get(i), envs.get(i).workers(), repository);
-      nodes.get(i).backups().connect(Map.of("a", worker));
+      nodes.get(i).backups().connect(Map.of("a", worker), null);
     }
     three.<Boolean>ask(reply -> node(three.east).backups().schedule("a", usual -> usual, reply));
     three.pass(15);
@@ -176,7 +176,8 @@ class BackupSchedulesTest {
           .get(i)
           .backups()
           .connect(
-              Map.of("a", new RepositoryWorker(envs.get(i), envs.get(i).workers(), repository)));
+              Map.of("a", new RepositoryWorker(envs.get(i), envs.get(i).workers(), repository)),
+              null);
     }
     var schedule = new BackupSchedule("a", 1_000_000, 1_000_000, 100, 1);
     three.<Boolean>ask(reply -> node(three.east).backups().schedule("a", _ -> schedule, reply));

@@ -110,6 +110,6 @@ class EarlierDisksTest {
     var env = east.envs().getFirst();
     TwoSites.node(east)
         .backups()
-        .connect(Map.of("t", new RepositoryWorker(env, env.workers(), repository)));
+        .connect(Map.of("t", new RepositoryWorker(env, env.workers(), repository)), null);
   }
 }
