@@ -180,7 +180,7 @@ public final class LiveServer implements AutoCloseable {
       Map<String, List<String>> members,
       BiFunction<Long, Scheduler, Transport> transport) {
     var bootstrap =
-        new Bootstrap(
+        Bootstrap.founder(
             name, "golden-token", new TreeMap<>(members), List.of("http://127.0.0.1:27090"));
     var opened = new CompletableFuture<Node>();
     LeakedBuffers.watch();

@@ -3,6 +3,7 @@ package io.concordkv.bench.groups;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.real.RealEnv;
 import io.concordkv.raft.Configuration;
+import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.replica.HostConfig;
 import io.concordkv.replica.Replica;
@@ -53,7 +54,7 @@ final class GroupsNode implements AutoCloseable {
               ReplicaHost.open(
                   env,
                   network.open(id, env.loop()),
-                  new HostConfig(id, "wal", TICK, ELECTION_TICKS, WalOptions.DEFAULT, 0),
+                  new HostConfig(id, "wal", TICK, ELECTION_TICKS, WalOptions.DEFAULT, 0, _ -> 0),
                   (_, _) -> {});
           var node = new GroupsNode(env, host);
           var raft = RaftConfig.of(id);
@@ -70,7 +71,9 @@ final class GroupsNode implements AutoCloseable {
     var machine = new CountingMachine(all, () -> counted(number));
     machines.add(machine);
     var config =
-        new ReplicaConfig(group, all, raft, 100_000, 1000, 1 << 20).withRestTicks(quiesceTicks);
+        new ReplicaConfig(
+                group, new ConfigurationEntry(all, Bytes.EMPTY), raft, 100_000, 1000, 1 << 20, 0)
+            .withRestTicks(quiesceTicks);
     replicas.add(host.start(config, machine));
   }
 

@@ -37,7 +37,7 @@ final class AccessPreview {
   private static final String DEFAULT = KeyspaceDescriptor.DEFAULT.name();
 
   /// Stands for unreadable users: the strictest assumption.
-  private static final AuthCopy UNKNOWN = new AuthCopy(true, 1, List.of(), List.of());
+  private static final AuthCopy UNKNOWN = AuthCopy.withoutDeletions(true, 1, List.of(), List.of());
 
   private final List<RestorePreview> questions = new ArrayList<>();
 
@@ -72,7 +72,7 @@ final class AccessPreview {
               point.catalog().clusterId(),
               ids,
               each,
-              new AuthCopy(
+              AuthCopy.withoutDeletions(
                   all.enabled(), 1, all.users().stream().limit(MAX_USERS).toList(), all.roles())));
     }
   }
@@ -127,7 +127,7 @@ final class AccessPreview {
     var users = SavedUsers.of(whole.only(DEFAULT, DEFAULT)).values();
     return keyspace -> {
       Map<String, List<RolePermission>> byRole = permissions.byRoleIn(keyspace);
-      return new AuthCopy(
+      return AuthCopy.withoutDeletions(
           false,
           1,
           users.stream()
@@ -135,7 +135,8 @@ final class AccessPreview {
               .filter(user -> user.roles().stream().anyMatch(byRole::containsKey))
               .toList(),
           byRole.entrySet().stream()
-              .map(each -> new AuthRole(each.getKey(), List.of()).with(keyspace, each.getValue()))
+              .map(each ->
+                  AuthRole.unsharded(each.getKey(), List.of()).with(keyspace, each.getValue()))
               .toList());
     };
   }

@@ -118,7 +118,7 @@ public final class SnapshotCommand implements Runnable {
                           saved.getAppliedIndex(),
                           saved.getTables(),
                           saved.getNewTables()));
-      warn(new OmittedData(saved.getOmittedKeyspacesList(), List.of()));
+      warn(new OmittedData(saved.getOmittedKeyspacesList(), List.of(), List.of()));
     }
 
     private void download(MaintenanceClient maintenance, Endpoint endpoint, String name)

@@ -62,7 +62,7 @@ record RestoreFlags(
 
   /// Fails if the snapshot has intents, unless the flags accept their loss.
   void confirmIntents(OmittedData omitted) {
-    new OmittedData(List.of(), omitted.transactions()).warnings().forEach(this::confirm);
+    new OmittedData(List.of(), omitted.transactions(), List.of()).warnings().forEach(this::confirm);
   }
 
   /// Fails unless the flags accept missing writes, which `loss` describes.

@@ -196,7 +196,7 @@ public final class SnapshotFiles {
         .filter(flag -> !RESTORING.contains(flag))
         .forEach(flag -> System.err.println("warning: --" + flag + " has no effect on a restore"));
     var bootstrap =
-        new Bootstrap(
+        Bootstrap.founder(
             options.name(), options.token(), new TreeMap<>(options.initialCluster()), List.of());
     var done =
         locked(

@@ -162,7 +162,7 @@ final class UserCopy {
       throw new ShadowObstacle(
           "etcd has no user root, and the keyspace requires a login: run `concord auth disable`");
     }
-    return new AuthCopy(true, users.revision(), users.users(), users.roles());
+    return AuthCopy.withoutDeletions(true, users.revision(), users.users(), users.roles());
   }
 
   private void note(Stamp stamp, long authRevision) {

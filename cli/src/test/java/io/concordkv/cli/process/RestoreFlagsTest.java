@@ -34,7 +34,7 @@ final class RestoreFlagsTest {
 
   @Test
   void intents_are_discarded_only_on_request() {
-    var omitted = new OmittedData(List.of("team-a"), List.of("2.1.1 (keys k)"));
+    var omitted = new OmittedData(List.of("team-a"), List.of("2.1.1 (keys k)"), List.of());
     assertThatThrownBy(() -> of(Map.of()).confirmIntents(omitted))
         .hasMessageContainingAll("keys k", "--allow-missing-writes");
     assertThatCode(

@@ -68,7 +68,7 @@ public final class EtcdDirectoryImport {
     EtcdRestoration.run(
         env,
         config,
-        new Bootstrap("", "", self, List.of(), true, cluster),
+        new Bootstrap("", "", self, List.of(), true, cluster, false),
         snapshot,
         RestoredRevision.KEPT,
         done -> {

@@ -17,12 +17,14 @@ import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.LogEvidence;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.placement.LoadReport;
+import io.concordkv.node.placement.ShardQuota;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.sharded.LocalReplica;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.node.table.Member;
 import io.concordkv.node.transaction.LocalShard;
+import io.concordkv.raft.RaftConfig;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -254,10 +256,11 @@ final class HostedShards {
       if (hosted != null) {
         replicas.add(ReplicaLoad.of(hosted, commits.applyAsLong(local(hosted))));
       } else if (follower.belongsHere(shard)) {
-        replicas.add(new LoadReport.Replica(shard.id(), 0, false, 0, 0, 0, List.of()));
+        replicas.add(
+            new LoadReport.Replica(shard.id(), 0, false, 0, 0, 0, List.of(), ShardQuota.NONE, 0));
       }
     }
-    return new LoadReport(map.version(), replicas);
+    return new LoadReport(map.version(), replicas, RaftConfig.HIGHEST_PRIORITY, List.of());
   }
 
   /// As [Node#conditions].

@@ -54,10 +54,6 @@ public final class UnsafeRecovery {
       unusable = List.copyOf(unusable);
       lost = List.copyOf(lost);
     }
-
-    public Done(long cluster, long member, long index, List<Long> shards, List<Long> unusable) {
-      this(cluster, member, index, shards, unusable, List.of());
-    }
   }
 
   /// @param only the shards to recover; null: the default shard and all others
@@ -176,7 +172,7 @@ public final class UnsafeRecovery {
         var lost = lost(LoggedShardMap.read(engine, log), actions.keySet());
         done = new Done(cluster, identity.member(), log.getLast().index(), shards, unusable, lost);
       } else {
-        done = new Done(cluster, identity.member(), 0, shards, unusable);
+        done = new Done(cluster, identity.member(), 0, shards, unusable, List.of());
       }
       host.log()
           .sync(() -> {

@@ -88,7 +88,7 @@ final class AutoCompactionTest {
 
   @Test
   void all_but_the_last_revisions_are_compacted() {
-    found(new HistoryRetention.Revisions(15));
+    found(HistoryRetention.Revisions.withDefaultInterval(15));
     put(10);
     run(Duration.ofMinutes(6));
     assertThat(NAMES).allMatch(name -> compacted(name) == -1);
@@ -139,7 +139,7 @@ final class AutoCompactionTest {
   @Test
   void the_ages_move_with_the_only_replica_of_a_keyspace() {
     found(new HistoryRetention.Period(PERIOD));
-    var admin = new NodeCalls(nodes(), "n0");
+    var admin = NodeCalls.to(nodes(), "n0");
     admin.create("moved", KeyspaceSettings.DEFAULT, 0);
     var replica = admin.replicas("moved").getFirst();
     nodes().<Result>ask(reply -> replica.write(NodeCalls.put(Bytes.of("k"), 0), reply));
@@ -194,13 +194,13 @@ final class AutoCompactionTest {
     found(new HistoryRetention.Period(PERIOD));
     put(5);
     run(PERIOD.multipliedBy(3).dividedBy(2));
-    nodes().leader().submitWithoutGate(new JournalCommand.SetRole(ShardRole.STANDBY, 7));
+    nodes().leader().submitWithoutGate(JournalCommand.SetRole.withoutBump(ShardRole.STANDBY, 7));
     run(PERIOD.dividedBy(4));
     // As at the end of a base.
     var load = state().store().reload(true);
     run(Duration.ofSeconds(1));
     load.get().run();
-    nodes().leader().submitWithoutGate(new JournalCommand.SetRole(ShardRole.PRIMARY, 7));
+    nodes().leader().submitWithoutGate(JournalCommand.SetRole.withoutBump(ShardRole.PRIMARY, 7));
     run(PERIOD.multipliedBy(3).dividedBy(4));
     assertThat(compacted("n0")).isOne();
     run(PERIOD.dividedBy(2));

@@ -37,7 +37,7 @@ final class BalancingTest {
   private TestNodes nodes = TestNodes.of(3, NodeConfig.DEFAULT);
 
   private void found(@Nullable BalancingStrategy strategy) {
-    var rules = new MemberRules(true, 1, 0, Duration.ofMinutes(10), strategy);
+    var rules = new MemberRules(true, 1, 0, Duration.ofMinutes(10), strategy, 0, true);
     nodes = TestNodes.found(3, NodeConfig.builder().members(rules).build());
   }
 
@@ -170,7 +170,8 @@ final class BalancingTest {
   @Test
   @Tag("long")
   void a_keyspace_spreads_from_25_to_50_members_and_then_stays() {
-    var rules = new MemberRules(true, 1, 0, Duration.ofMinutes(10), BalancingStrategy.LOAD);
+    var rules =
+        new MemberRules(true, 1, 0, Duration.ofMinutes(10), BalancingStrategy.LOAD, 0, true);
     nodes = TestNodes.found(50, NodeConfig.builder().members(rules).build());
     var names = IntStream.range(0, 50).mapToObj(i -> "n" + i).toList();
     var late = names.subList(25, 50);

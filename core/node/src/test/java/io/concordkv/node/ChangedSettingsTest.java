@@ -90,7 +90,7 @@ final class ChangedSettingsTest {
     }
 
     private NodeCalls at(String member) {
-      return new NodeCalls(nodes, member);
+      return NodeCalls.to(nodes, member);
     }
 
     /// The pause lets the shards quiesce, so the next change also has to wake them.

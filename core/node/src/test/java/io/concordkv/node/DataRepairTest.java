@@ -100,7 +100,7 @@ final class DataRepairTest {
     var env = simulation.env(name, ends::add);
     env.loop()
         .post(() -> {
-          var bootstrap = new Bootstrap(name, "t", members, List.of("http://" + name));
+          var bootstrap = Bootstrap.founder(name, "t", members, List.of("http://" + name));
           var node =
               Node.open(
                   env,

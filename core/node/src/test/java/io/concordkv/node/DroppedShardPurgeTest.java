@@ -19,7 +19,7 @@ final class DroppedShardPurgeTest {
 
   @Test
   void the_tombstone_of_a_dropped_shard_stays_only_until_the_drop_is_durable() {
-    var admin = new NodeCalls(nodes, "n0");
+    var admin = NodeCalls.to(nodes, "n0");
     admin.create("gone", KeyspaceSettings.DEFAULT, 0);
     long shard = admin.replicas("gone").getFirst().id();
     flush();

@@ -110,7 +110,7 @@ public final class EtcdSnapshotTest {
   /// Restores the file `snapshot` of `env` and starts a node.
   private Node restore(SimEnv env, long revisionBump) {
     var members = new TreeMap<>(Map.of("x", List.of("http://x:1")));
-    var bootstrap = new Bootstrap("x", "new", members, List.of("http://x:2"));
+    var bootstrap = Bootstrap.founder("x", "new", members, List.of("http://x:2"));
     var done = new ArrayList<SnapshotRestoration.Done>();
     var snapshot = EtcdSnapshotFile.open(env.files(), "snapshot");
     env.loop()
@@ -207,13 +207,15 @@ public final class EtcdSnapshotTest {
         new RolePermission(RolePermission.READ, new Span(Bytes.of("a"), Bytes.of("b")));
     var password = new PasswordHash(Bytes.of("$2a$04$hash"));
     var copy =
-        new AuthCopy(
+        AuthCopy.withoutDeletions(
             true,
             9,
             List.of(
-                new AuthUser("alice", password, false, List.of("r", "s"), 9),
-                new AuthUser("root", PasswordHash.NONE, true, List.of("root"), 9)),
-            List.of(new AuthRole("r", List.of(permission)), new AuthRole("root", List.of())));
+                AuthUser.withoutLogins("alice", password, false, List.of("r", "s"), 9),
+                AuthUser.withoutLogins("root", PasswordHash.NONE, true, List.of("root"), 9)),
+            List.of(
+                AuthRole.unsharded("r", List.of(permission)),
+                AuthRole.unsharded("root", List.of())));
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var shard = nodes.leader().node().defaultShard().stateMachine();
     try (var export =
@@ -232,7 +234,7 @@ public final class EtcdSnapshotTest {
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var old = nodes.leader().node();
     var shard = old.defaultShard().stateMachine();
-    var omitted = new OmittedData(List.of("a", "b"), List.of("2.1.1 (keys k)"));
+    var omitted = new OmittedData(List.of("a", "b"), List.of("2.1.1 (keys k)"), List.of());
     var env = simulation.env("x");
     try (var export =
         new EtcdExport(

@@ -52,7 +52,7 @@ final class FirstRevisionBumpTest {
       SnapshotRestorationTest.copy(
           source.leader().env().files(), "snapshots/saved", env.files(), "saved");
       SnapshotRestoration.place(env.files(), "saved", "state");
-      var bootstrap = new Bootstrap(name, nodes.token, members, List.of());
+      var bootstrap = Bootstrap.founder(name, nodes.token, members, List.of());
       var done = new ArrayList<SnapshotRestoration.Done>();
       env.loop()
           .post(() ->
@@ -119,7 +119,7 @@ final class FirstRevisionBumpTest {
   void a_restore_cancels_the_watches_of_a_cluster_that_has_failed_over_since_the_snapshot() {
     save(old);
     long floor = old.leader().env().clock().wall().toEpochMilli() * 1000;
-    old.leader().submitWithoutGate(new JournalCommand.SetRole(ShardRole.STANDBY, 5));
+    old.leader().submitWithoutGate(JournalCommand.SetRole.withoutBump(ShardRole.STANDBY, 5));
     old.leader().submitWithoutGate(new JournalCommand.SetRole(ShardRole.PRIMARY, 5, floor, true));
     old.settle();
     long seen = write(old);

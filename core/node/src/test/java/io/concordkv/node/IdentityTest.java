@@ -34,7 +34,7 @@ class IdentityTest {
     var cluster = new TreeMap<String, List<String>>();
     cluster.put("a", List.of("http://127.0.0.1:1"));
     cluster.put("b", List.of("http://127.0.0.1:2"));
-    return new Bootstrap("a", token, cluster, List.of("http://127.0.0.1:3"));
+    return Bootstrap.founder("a", token, cluster, List.of("http://127.0.0.1:3"));
   }
 
   @Test
@@ -121,7 +121,7 @@ class IdentityTest {
 
   private static Bootstrap joining(Bootstrap.@Nullable Existing existing) {
     var settings = bootstrap("t");
-    return new Bootstrap("a", "t", settings.initialCluster(), List.of(), false, existing);
+    return new Bootstrap("a", "t", settings.initialCluster(), List.of(), false, existing, false);
   }
 
   @Test
@@ -129,7 +129,7 @@ class IdentityTest {
     var renamed = new TreeMap<String, List<String>>();
     renamed.put("x", List.of("http://127.0.0.1:2"));
     renamed.put("y", List.of("http://127.0.0.1:1"));
-    var other = new Bootstrap("x", "t", renamed, List.of());
+    var other = Bootstrap.founder("x", "t", renamed, List.of());
 
     assertThat(MemberIdentity.of(other, 1).firstEntry(1))
         .isEqualTo(MemberIdentity.of(bootstrap("t"), 2).firstEntry(1));
@@ -160,7 +160,8 @@ class IdentityTest {
 
   @Test
   void a_name_that_is_not_in_the_initial_cluster_is_refused() {
-    assertThatThrownBy(() -> new Bootstrap("c", "t", bootstrap("t").initialCluster(), List.of()))
+    assertThatThrownBy(
+            () -> Bootstrap.founder("c", "t", bootstrap("t").initialCluster(), List.of()))
         .hasMessageContaining("\"c\"")
         .hasMessageContaining("a, b");
   }

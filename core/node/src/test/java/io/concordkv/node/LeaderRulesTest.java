@@ -12,7 +12,9 @@ import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.table.Member;
+import io.concordkv.txn.DeadlockRule;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +26,9 @@ class LeaderRulesTest {
   private static final NodeConfig PLAIN = NodeConfig.DEFAULT;
 
   private static NodeConfig priority(int priority) {
-    return PLAIN.toBuilder().leaders(new LeaderRules(0, priority)).build();
+    return PLAIN.toBuilder()
+        .leaders(new LeaderRules(0, priority, DeadlockRule.PREVENT, Duration.ZERO))
+        .build();
   }
 
   private static List<Object> read(TestNodes nodes, TestNodes.One at) {
@@ -82,7 +86,14 @@ class LeaderRulesTest {
 
   @Test
   void a_learner_that_keeps_up_gets_its_vote_without_being_told() {
-    var nodes = TestNodes.found(1, PLAIN.toBuilder().members(new MemberRules(true, 1, 10)).build());
+    var nodes =
+        TestNodes.found(
+            1,
+            PLAIN.toBuilder()
+                .members(
+                    new MemberRules(
+                        true, 1, 10, MemberRules.REPLACE_AFTER, BalancingStrategy.LOAD, 0, true))
+                .build());
     var first = nodes.leader();
     for (int i = 0; i < 30; i++) {
       nodes.put(first, "k" + i);
@@ -116,7 +127,12 @@ class LeaderRulesTest {
 
   @Test
   void under_a_lease_a_leader_reads_without_the_others_and_no_longer() {
-    var nodes = TestNodes.found(3, PLAIN.toBuilder().leaders(new LeaderRules(10, 10)).build());
+    var nodes =
+        TestNodes.found(
+            3,
+            PLAIN.toBuilder()
+                .leaders(new LeaderRules(10, 10, DeadlockRule.PREVENT, Duration.ZERO))
+                .build());
     nodes.put(nodes.leader(), "k");
     nodes.simulation.runFor(Duration.ofSeconds(1));
     var leader = nodes.leader();

@@ -12,6 +12,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
+import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.table.Member;
 import io.concordkv.raft.Configuration;
 import java.time.Duration;
@@ -31,7 +32,11 @@ class MembershipTest {
 
   /// With room for two learners.
   private static final NodeConfig LEARNERS =
-      NodeConfig.builder().members(new MemberRules(true, 2, 0)).build();
+      NodeConfig.builder()
+          .members(
+              new MemberRules(
+                  true, 2, 0, MemberRules.REPLACE_AFTER, BalancingStrategy.LOAD, 0, true))
+          .build();
 
   private TestNodes nodes = TestNodes.found(1, NodeConfig.DEFAULT);
 

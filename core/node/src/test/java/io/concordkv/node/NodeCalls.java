@@ -21,8 +21,9 @@ import java.util.stream.Stream;
 
 /// Requests to one running node of [TestNodes], for tests with a table of cases.
 record NodeCalls(TestNodes nodes, Node node) {
-  NodeCalls(TestNodes nodes, String name) {
-    this(nodes, nodes.one(name).node());
+  /// Requests to the node `name`.
+  static NodeCalls to(TestNodes nodes, String name) {
+    return new NodeCalls(nodes, nodes.one(name).node());
   }
 
   /// Waits for the response to a request. Throws its error.
@@ -94,6 +95,6 @@ record NodeCalls(TestNodes nodes, Node node) {
                     List.of(put(Bytes.of("k"), 0))))
             .toList();
     var idempotencyKey = new ByteWriter().u64(0).u64(nodes.simulation.events()).finish();
-    return new CommitRequest(parts, Priority.NORMAL, null, idempotencyKey, false, 10_000);
+    return CommitRequest.withoutAge(parts, Priority.NORMAL, null, idempotencyKey, false, 10_000);
   }
 }

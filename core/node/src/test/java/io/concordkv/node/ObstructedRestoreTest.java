@@ -47,7 +47,7 @@ final class ObstructedRestoreTest {
   private TestNodes nodes = TestNodes.of(1, NodeConfig.DEFAULT);
 
   private NodeCalls calls() {
-    return new NodeCalls(nodes, "n0");
+    return NodeCalls.to(nodes, "n0");
   }
 
   private <T> T call(Consumer<Completion<T>> request) {

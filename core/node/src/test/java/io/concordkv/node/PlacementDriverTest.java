@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class PlacementDriverTest {
   private static final NodeConfig CONFIG =
       NodeConfig.builder()
-          .members(new MemberRules(true, 1, 0, Duration.ofSeconds(20), BalancingStrategy.LOAD))
+          .members(
+              new MemberRules(true, 1, 0, Duration.ofSeconds(20), BalancingStrategy.LOAD, 0, true))
           .build();
 
   private TestNodes nodes = TestNodes.found(3, CONFIG);

@@ -51,7 +51,7 @@ final class RepeatedListTest {
             .background(BackgroundLimits.builder().scrubBytesPerSecond(0).build())
             .build();
     var members = new TreeMap<>(Map.of("n", List.of("http://n:2380")));
-    var bootstrap = new Bootstrap("n", "t", members, List.of("http://n"));
+    var bootstrap = Bootstrap.founder("n", "t", members, List.of("http://n"));
     var network = new MemoryNetwork();
     Supplier<Node> open =
         () -> Node.open(env, config, bootstrap, (self, _, _) -> network.open(self, env.loop()));

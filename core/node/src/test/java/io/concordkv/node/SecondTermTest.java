@@ -95,7 +95,7 @@ final class SecondTermTest {
 
   private void start(BackgroundLimits.Builder background) {
     // The balancer would move the leaders away.
-    var rules = new MemberRules(true, 100, 0, Duration.ofSeconds(30), null);
+    var rules = new MemberRules(true, 100, 0, Duration.ofSeconds(30), null, 0, true);
     for (var name : MEMBERS) {
       nodes.configs.put(
           name, NodeConfig.builder().members(rules).background(background.build()).build());
@@ -110,7 +110,7 @@ final class SecondTermTest {
   }
 
   private NodeCalls leader() {
-    return new NodeCalls(nodes, "n0");
+    return NodeCalls.to(nodes, "n0");
   }
 
   private List<HostedShard> replicas(String name) {

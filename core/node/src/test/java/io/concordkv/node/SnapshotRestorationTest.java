@@ -61,7 +61,7 @@ final class SnapshotRestorationTest {
       var env = simulation.env(name);
       copy(old.env.files(), "snapshots/before", env.files(), "before");
       SnapshotRestoration.place(env.files(), "before", "state");
-      var bootstrap = new Bootstrap(name, "new", members, List.of());
+      var bootstrap = Bootstrap.founder(name, "new", members, List.of());
       env.loop()
           .post(() ->
               SnapshotRestoration.run(
@@ -105,7 +105,7 @@ final class SnapshotRestorationTest {
     nodes.stop("n0");
     SnapshotRestoration.place(env.files(), "before", "state");
     var members = new TreeMap<>(Map.of("x", List.of(TestNodes.url("x"))));
-    var bootstrap = new Bootstrap("x", "new", members, List.of());
+    var bootstrap = Bootstrap.founder("x", "new", members, List.of());
     this.<SnapshotRestoration.Done>call(reply ->
         env.loop()
             .post(() ->

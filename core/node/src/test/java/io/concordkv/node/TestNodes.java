@@ -198,7 +198,7 @@ public final class TestNodes {
 
   /// Starts a founder whose directory a release before format 8 has created.
   public One startUpgraded(String name) {
-    var bootstrap = new Bootstrap(name, "t", founders, clients(name), true, null);
+    var bootstrap = new Bootstrap(name, "t", founders, clients(name), true, null, false);
     var files = simulation.env(name).files();
     files.createDirectories("");
     MemberIdentity.of(bootstrap, 1).write(files);
@@ -214,7 +214,7 @@ public final class TestNodes {
   public One start(String name) {
     var cluster = new TreeMap<>(founders);
     boolean founding = cluster.putIfAbsent(name, List.of(url(name))) != null;
-    return open(name, new Bootstrap(name, token, cluster, clients(name), founding, null));
+    return open(name, new Bootstrap(name, token, cluster, clients(name), founding, null, false));
   }
 
   /// Starts a node that was added, as `asked` knows the cluster.
@@ -234,7 +234,7 @@ public final class TestNodes {
     var existing = new Bootstrap.Existing(asked.node().cluster(), id, members);
     var cluster = new TreeMap<>(founders);
     cluster.put(name, List.of(url));
-    return open(name, new Bootstrap(name, "t", cluster, clients(name), false, existing));
+    return open(name, new Bootstrap(name, "t", cluster, clients(name), false, existing, false));
   }
 
   private static List<String> clients(String name) {

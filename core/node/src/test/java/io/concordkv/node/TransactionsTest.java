@@ -96,7 +96,8 @@ final class TransactionsTest {
     var key =
         Bytes.copyOf(new byte[CommitRequest.KEY_BYTES - 1])
             .plus(Bytes.wrap(new byte[] {++requests}));
-    return new CommitRequest(List.of(parts), Priority.NORMAL, null, key, false, TIMEOUT_MILLIS);
+    return CommitRequest.withoutAge(
+        List.of(parts), Priority.NORMAL, null, key, false, TIMEOUT_MILLIS);
   }
 
   /// The outcome of a commit that a client sends again while it is unknown.
@@ -217,7 +218,7 @@ final class TransactionsTest {
     var absent =
         new Compare(
             Span.of(Bytes.of("x")), Compare.Target.VERSION, Compare.Result.EQUAL, 0, Bytes.EMPTY);
-    var unchanged = new ReadVersion(Span.of(Bytes.of("y")), 0, 0);
+    var unchanged = ReadVersion.inOneShard(Span.of(Bytes.of("y")), 0, 0);
     for (var guarded : List.of(a, b)) {
       var condition =
           new CommitRequest.Part(

@@ -21,16 +21,6 @@ public record HostConfig(
     WalOptions wal,
     long snapshotBytesPerSecond,
     LongUnaryOperator durableIndex) {
-  /// For states that are not known before their groups start: the whole log must fit into memory.
-  public HostConfig(
-      long node,
-      String directory,
-      Duration tick,
-      int silentTicks,
-      WalOptions wal,
-      long snapshotBytesPerSecond) {
-    this(node, directory, tick, silentTicks, wal, snapshotBytesPerSecond, _ -> 0);
-  }
 
   public HostConfig withDurableIndex(LongUnaryOperator durableIndex) {
     return new HostConfig(

@@ -1,8 +1,6 @@
 package io.concordkv.replica;
 
-import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
-import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.RaftConfig;
 
@@ -29,24 +27,6 @@ public record ReplicaConfig(
     Check.that(
         quiesceTicks == 0 || quiesceTicks > raft.heartbeatTicks(),
         "quiescence takes longer than a heartbeat");
-  }
-
-  /// Without a context for the state machine in entry 1, and without quiescence.
-  public ReplicaConfig(
-      long group,
-      Configuration bootstrap,
-      RaftConfig raft,
-      long snapshotEntries,
-      long catchUpEntries,
-      long catchUpBytes) {
-    this(
-        group,
-        new ConfigurationEntry(bootstrap, Bytes.EMPTY),
-        raft,
-        snapshotEntries,
-        catchUpEntries,
-        catchUpBytes,
-        0);
   }
 
   public ReplicaConfig withRestTicks(int ticks) {

@@ -426,11 +426,13 @@ final class GroupLogTest {
       long firstIntact, String expected) {
     var host =
         new HostConfig(
-            1, "wal", Duration.ofMillis(10), 10, new WalOptions(4096, 10, 4096, 4096), 0);
+            1, "wal", Duration.ofMillis(10), 10, new WalOptions(4096, 10, 4096, 4096), 0, _ -> 0);
     var logs = new RecoveredLogs(new Simulation(1).env("n"), host, new ReplicaTombstones());
     logs.damaged(DAMAGE);
     logs.intactFrom(firstIntact);
-    var config = new ReplicaConfig(7, VOTERS, RaftConfig.of(1), 10, 10, 10);
+    var config =
+        new ReplicaConfig(
+            7, new ConfigurationEntry(VOTERS, Bytes.EMPTY), RaftConfig.of(1), 10, 10, 10, 0);
     var empty = new SnapshotMark(LogPosition.START, VOTERS);
 
     if (expected.equals("refused")) {

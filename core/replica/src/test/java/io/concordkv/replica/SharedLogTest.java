@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.raft.Configuration;
+import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.ProposeResult;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.storage.wal.WalOptions;
@@ -36,7 +37,8 @@ final class SharedLogTest {
                 Duration.ofMillis(10),
                 10,
                 new WalOptions(SEGMENT_BYTES, Long.MAX_VALUE, 2048, 1 << 20),
-                0),
+                0,
+                _ -> 0),
             (_, _) -> {});
     final ListMachine busy = new ListMachine(env, ALONE, "busy");
     final ListMachine idle = new ListMachine(env, ALONE, "idle");
@@ -58,7 +60,8 @@ final class SharedLogTest {
   }
 
   private ReplicaConfig config(long group) {
-    return new ReplicaConfig(group, ALONE, RaftConfig.of(1), 20, 10, 1 << 20)
+    return new ReplicaConfig(
+            group, new ConfigurationEntry(ALONE, Bytes.EMPTY), RaftConfig.of(1), 20, 10, 1 << 20, 0)
         .withRestTicks(quiesceTicks);
   }
 

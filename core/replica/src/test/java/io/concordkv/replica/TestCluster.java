@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.raft.ConfigChange;
 import io.concordkv.raft.Configuration;
+import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.ProposeResult;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.Role;
@@ -77,7 +78,8 @@ final class TestCluster {
         ReplicaHost.open(
             env,
             transport,
-            new HostConfig(id, "wal", Duration.ofMillis(10), 10, wal, snapshotBytesPerSecond),
+            new HostConfig(
+                id, "wal", Duration.ofMillis(10), 10, wal, snapshotBytesPerSecond, _ -> 0),
             (from, frame) -> {});
     var machine = new ListMachine(env, bootstrap);
     machine.slow = slowMachines;
@@ -85,11 +87,12 @@ final class TestCluster {
         host.start(
             new ReplicaConfig(
                     GROUP,
-                    bootstrap,
+                    new ConfigurationEntry(bootstrap, Bytes.EMPTY),
                     raft.apply(RaftConfig.of(id)),
                     snapshotEntries,
                     catchUpEntries,
-                    1 << 20)
+                    1 << 20,
+                    0)
                 .withRestTicks(quiesceTicks),
             machine);
     var member = new Member(id, env, host, machine, replica);

@@ -114,7 +114,7 @@ public record TrialRestore(
         Node.open(
             env,
             NodeConfig.DEFAULT,
-            new Bootstrap("trial", "trial", new TreeMap<>(Map.of("trial", urls)), urls),
+            Bootstrap.founder("trial", "trial", new TreeMap<>(Map.of("trial", urls)), urls),
             (_, _, _) -> new SilentTransport());
     var plain = point.plan(RestoreDestination.Scope.EMPTY_CLUSTER, false);
     Runnable restore =

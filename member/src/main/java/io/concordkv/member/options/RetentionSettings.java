@@ -28,7 +28,9 @@ final class RetentionSettings {
 
   private static HistoryRetention revisions(ServerSettings settings) {
     long count = settings.number(ServerSetting.AUTO_COMPACTION_RETENTION, 0, Long.MAX_VALUE);
-    return count == 0 ? new HistoryRetention.All() : new HistoryRetention.Revisions(count);
+    return count == 0
+        ? new HistoryRetention.All()
+        : HistoryRetention.Revisions.withDefaultInterval(count);
   }
 
   /// Parses a retention period. A number without a unit means hours.

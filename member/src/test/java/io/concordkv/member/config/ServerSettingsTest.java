@@ -183,7 +183,7 @@ final class ServerSettingsTest {
         .isEqualTo(new HistoryRetention.All());
     var mode = "--auto-compaction-mode=revision";
     assertThat(options(mode, "--auto-compaction-retention=1000").node().background().retention())
-        .isEqualTo(new HistoryRetention.Revisions(1000));
+        .isEqualTo(HistoryRetention.Revisions.withDefaultInterval(1000));
     assertThat(options(mode).node().background().retention()).isEqualTo(new HistoryRetention.All());
     assertThatThrownBy(() -> options(mode, "--auto-compaction-retention=5m"))
         .hasMessageContaining("is not a number");

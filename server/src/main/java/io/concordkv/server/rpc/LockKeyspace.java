@@ -139,7 +139,7 @@ final class LockKeyspace implements CoordinatedKeyspace {
     var part =
         new CommitRequest.Part(current.id(), Principal.CLUSTER, List.of(), unchanged, delete);
     var commit =
-        new CommitRequest(
+        CommitRequest.withoutAge(
             List.of(part), Priority.NORMAL, null, Bytes.wrap(id), false, COMMIT_MILLIS);
     CommitOutcome _ = await(reply -> server.node().transactions().commit(commit, reply));
   }

@@ -45,7 +45,7 @@ final class SnapshotService {
   }
 
   private static SaveSnapshotResponse message(NodeSnapshots.Saved saved) {
-    new OmittedData(saved.keyspaces(), List.of()).warnings().forEach(LOG::warn);
+    new OmittedData(saved.keyspaces(), List.of(), List.of()).warnings().forEach(LOG::warn);
     return SaveSnapshotResponse.newBuilder()
         .addAllOmittedKeyspaces(saved.keyspaces())
         .setDirectory(saved.directory())

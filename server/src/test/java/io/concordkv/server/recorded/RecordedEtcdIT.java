@@ -194,7 +194,7 @@ final class RecordedEtcdIT {
   private static HistoryRetention retention(Scenario scenario) {
     long kept = Long.parseLong(scenario.flag("--auto-compaction-retention", "0"));
     return scenario.flag("--auto-compaction-mode", "periodic").equals("revision")
-        ? new HistoryRetention.Revisions(kept)
+        ? HistoryRetention.Revisions.withDefaultInterval(kept)
         : new HistoryRetention.All();
   }
 

@@ -273,7 +273,7 @@ public final class StoreGateway {
         users -> {
           try {
             transactions.commit(
-                new io.concordkv.node.transaction.CommitRequest(
+                io.concordkv.node.transaction.CommitRequest.withoutAge(
                     parts.toNode(keyspaces::id, users, LOCK_MILLIS).parts(),
                     io.concordkv.txn.Priority.HIGH,
                     null,

@@ -212,7 +212,7 @@ final class JwtTokensTest {
     var tokens =
         tokens("HS256", Files.writeString(keys.resolve("k"), "s".repeat(32)).toString(), "");
     var scope = new TokenScope(1, 2, 9, now);
-    var user = new AuthUser("ann", PasswordHash.NONE, false, List.of(), 1);
+    var user = AuthUser.withoutLogins("ann", PasswordHash.NONE, false, List.of(), 1);
     var token =
         Objects.requireNonNull(
             tokens.issue(new UserAccounts.Login(user, 9, new Header(1, 1, 1, 1), scope)));

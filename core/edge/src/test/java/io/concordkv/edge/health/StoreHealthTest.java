@@ -27,7 +27,7 @@ final class StoreHealthTest {
         Node.open(
                 simulation.env("n"),
                 NodeConfig.DEFAULT,
-                new Bootstrap("n", "token", new TreeMap<>(Map.of("n", urls)), urls),
+                Bootstrap.founder("n", "token", new TreeMap<>(Map.of("n", urls)), urls),
                 (_, _, _) -> new SilentTransport())
             .defaultShard();
     var health = new StoreHealth(shard);

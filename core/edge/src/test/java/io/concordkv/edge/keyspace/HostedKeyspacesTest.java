@@ -32,7 +32,7 @@ final class HostedKeyspacesTest {
     var cluster =
         new TreeMap<>(Map.of("a", List.of("http://a:2380"), "b", List.of("http://b:2380")));
     var bootstrap =
-        new Bootstrap(name, "t", cluster, List.of("http://" + name + ":2379"), true, null);
+        new Bootstrap(name, "t", cluster, List.of("http://" + name + ":2379"), true, null, false);
     return Node.open(
         env, NodeConfig.DEFAULT, bootstrap, (self, _, _) -> network.open(self, env.loop()));
   }

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// @param released identifies the object that a [Kind#CLEANUP] frees; null: unknown
 public record CallCost(Kind kind, long rows, long writtenBytes, @Nullable Object released) {
   /// The read of one key.
-  public static final CallCost GET = new CallCost(Kind.READ, 1, 0);
+  public static final CallCost GET = CallCost.of(Kind.READ, 1, 0);
 
   /// The grant of a lease.
-  public static final CallCost GRANT = new CallCost(Kind.WRITE, 1, 0);
+  public static final CallCost GRANT = CallCost.of(Kind.WRITE, 1, 0);
 
   private static final int WRITTEN_ROW_BYTES = 1 << 10;
   private static final int READ_ROW_BYTES = 4 << 10;
@@ -43,8 +43,9 @@ public record CallCost(Kind kind, long rows, long writtenBytes, @Nullable Object
     rows = Math.clamp(rows, 1, MAX_ROWS);
   }
 
-  public CallCost(Kind kind, long rows, long writtenBytes) {
-    this(kind, rows, writtenBytes, null);
+  /// The cost of a call that releases no known object.
+  public static CallCost of(Kind kind, long rows, long writtenBytes) {
+    return new CallCost(kind, rows, writtenBytes, null);
   }
 
   /// This cost of `mutation`, as a [Kind#CLEANUP] exactly if it releases something in `store`.
@@ -56,21 +57,21 @@ public record CallCost(Kind kind, long rows, long writtenBytes, @Nullable Object
 
   /// The cost of a read whose response takes `answerBytes` of memory.
   public static CallCost ofRead(long answerBytes) {
-    return new CallCost(Kind.READ, 1 + answerBytes / READ_ROW_BYTES, 0);
+    return CallCost.of(Kind.READ, 1 + answerBytes / READ_ROW_BYTES, 0);
   }
 
   /// The cost of a guarded commit that only reads.
   public static CallCost ofRead(Operation.GuardedCommit commit, RequestFootprint footprint) {
-    return new CallCost(Kind.READ, operations(commit) + readRows(footprint), 0);
+    return CallCost.of(Kind.READ, operations(commit) + readRows(footprint), 0);
   }
 
   /// @param watches the number of watches that a change reaches at present
   public static CallCost ofWrite(Mutation mutation, RequestFootprint footprint, long watches) {
     if (!(mutation instanceof Operation operation)) {
-      return mutation instanceof Mutation.GrantLease ? GRANT : new CallCost(Kind.CLEANUP, 1, 0);
+      return mutation instanceof Mutation.GrantLease ? GRANT : CallCost.of(Kind.CLEANUP, 1, 0);
     }
     long bytes = bytes(operation);
-    return new CallCost(
+    return CallCost.of(
         Kind.WRITE,
         operations(operation) + watches + bytes / WRITTEN_ROW_BYTES + readRows(footprint),
         bytes);

@@ -54,22 +54,12 @@ public record Bootstrap(
     }
   }
 
-  public Bootstrap(
-      String name,
-      String clusterToken,
-      SortedMap<String, List<String>> initialCluster,
-      List<String> clientUrls,
-      boolean founding,
-      @Nullable Existing joins) {
-    this(name, clusterToken, initialCluster, clientUrls, founding, joins, false);
-  }
-
-  /// One of the first members of a new cluster.
-  public Bootstrap(
+  /// The identity of one of the first members of a new cluster.
+  public static Bootstrap founder(
       String name,
       String clusterToken,
       SortedMap<String, List<String>> initialCluster,
       List<String> clientUrls) {
-    this(name, clusterToken, initialCluster, clientUrls, true, null);
+    return new Bootstrap(name, clusterToken, initialCluster, clientUrls, true, null, false);
   }
 }

@@ -22,8 +22,9 @@ public sealed interface HistoryRetention {
     /// The interval of etcd.
     public static final Duration DEFAULT_INTERVAL = Duration.ofMinutes(5);
 
-    public Revisions(long count) {
-      this(count, DEFAULT_INTERVAL);
+    /// Keeps `count` revisions, and compacts at the default interval.
+    public static Revisions withDefaultInterval(long count) {
+      return new Revisions(count, DEFAULT_INTERVAL);
     }
 
     public Revisions {

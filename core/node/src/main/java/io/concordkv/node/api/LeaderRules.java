@@ -18,15 +18,8 @@ public record LeaderRules(
     int leaseDriftPercent, int priority, DeadlockRule deadlocks, Duration maxRoundTrip) {
   public static final int MAX_DRIFT_PERCENT = 50;
 
-  public static final LeaderRules DEFAULT = new LeaderRules(0, RaftConfig.HIGHEST_PRIORITY);
-
-  public LeaderRules(int leaseDriftPercent, int priority) {
-    this(leaseDriftPercent, priority, DeadlockRule.PREVENT);
-  }
-
-  public LeaderRules(int leaseDriftPercent, int priority, DeadlockRule deadlocks) {
-    this(leaseDriftPercent, priority, deadlocks, Duration.ZERO);
-  }
+  public static final LeaderRules DEFAULT =
+      new LeaderRules(0, RaftConfig.HIGHEST_PRIORITY, DeadlockRule.PREVENT, Duration.ZERO);
 
   public LeaderRules {
     Check.that(

@@ -26,30 +26,8 @@ public record MemberRules(
     boolean autoFinalize) {
   public static final Duration REPLACE_AFTER = Duration.ofMinutes(10);
 
-  public static final MemberRules DEFAULT = new MemberRules(true, 1, 0);
-
-  public MemberRules(boolean strict, int maxLearners, long promotionMargin) {
-    this(strict, maxLearners, promotionMargin, REPLACE_AFTER, BalancingStrategy.LOAD);
-  }
-
-  public MemberRules(
-      boolean strict,
-      int maxLearners,
-      long promotionMargin,
-      Duration replaceAfter,
-      @Nullable BalancingStrategy balancing) {
-    this(strict, maxLearners, promotionMargin, replaceAfter, balancing, 0);
-  }
-
-  public MemberRules(
-      boolean strict,
-      int maxLearners,
-      long promotionMargin,
-      Duration replaceAfter,
-      @Nullable BalancingStrategy balancing,
-      long splitBytes) {
-    this(strict, maxLearners, promotionMargin, replaceAfter, balancing, splitBytes, true);
-  }
+  public static final MemberRules DEFAULT =
+      new MemberRules(true, 1, 0, REPLACE_AFTER, BalancingStrategy.LOAD, 0, true);
 
   public MemberRules {
     Check.that(maxLearners >= 0, "no limit is negative");

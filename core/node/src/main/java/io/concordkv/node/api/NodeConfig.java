@@ -4,6 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.watch.WatchOptions;
 import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.shard.FlushSchedule;
 import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.RaftConfig;
@@ -105,7 +106,15 @@ public record NodeConfig(
         .lsm(new LsmOptions(smaller, lsm.tables(), lsm.values(), lsm.compaction(), lsm.cache()))
         .mvcc(mvcc.withRecentPairs(Math.min(mvcc.recentPairs(), SMALL_RECENT_PAIRS)))
         // Its members never publish themselves.
-        .members(new MemberRules(false, members.maxLearners(), members.promotionMargin()))
+        .members(
+            new MemberRules(
+                false,
+                members.maxLearners(),
+                members.promotionMargin(),
+                MemberRules.REPLACE_AFTER,
+                BalancingStrategy.LOAD,
+                0,
+                true))
         .background(
             keyspace.quotaBytes() == 0
                 ? background
@@ -116,7 +125,7 @@ public record NodeConfig(
   /// The settings that the groups of `member` share.
   public HostConfig host(long member) {
     return new HostConfig(
-        member, "wal", tick, electionTicks, wal, background.snapshotBytesPerSecond());
+        member, "wal", tick, electionTicks, wal, background.snapshotBytesPerSecond(), _ -> 0);
   }
 
   /// The settings of `member` in `group`.

@@ -32,35 +32,6 @@ public record NodeStatus(
     List<String> damages,
     boolean loading,
     List<MemberCondition> conditions) {
-  /// A status without conditions.
-  public NodeStatus(
-      long databaseBytes,
-      long liveBytes,
-      List<Alarm> alarms,
-      String downgradeTarget,
-      long leader,
-      long committedIndex,
-      long appliedIndex,
-      long term,
-      MemberType memberType,
-      List<String> errors,
-      List<String> damages,
-      boolean loading) {
-    this(
-        databaseBytes,
-        liveBytes,
-        alarms,
-        downgradeTarget,
-        leader,
-        committedIndex,
-        appliedIndex,
-        term,
-        memberType,
-        errors,
-        damages,
-        loading,
-        List.of());
-  }
 
   /// The condition that stops all writes at this member; null: none.
   public @Nullable MemberCondition stall() {

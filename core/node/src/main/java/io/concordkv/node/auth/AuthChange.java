@@ -50,9 +50,6 @@ public sealed interface AuthChange {
   /// @param secret SHA-256 of the secret part of the token, so that the log contains no token
   /// @param idleMillis the time without use that ends the session at its first member; 0: unknown
   record Login(String user, Bytes secret, long idleMillis) implements AuthChange {
-    public Login(String user, Bytes secret) {
-      this(user, secret, 0);
-    }
 
     /// Returns the change that ends a session. It has the form of a login, so that members of 1.2
     /// can apply it: they replace the session, which ends its token, too.

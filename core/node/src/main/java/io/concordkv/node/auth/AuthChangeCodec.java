@@ -81,7 +81,7 @@ public final class AuthChangeCodec {
       case REVOKE_IN -> new AuthChange.RevokeIn(in.text(), readRevoke(in));
       case REVOKE_ALL_IN -> new AuthChange.RevokeAllIn(in.text());
       case RESET_ROOT -> new AuthChange.ResetRoot(new PasswordHash(in.bytes()));
-      case LOGIN -> new AuthChange.Login(in.text(), in.bytes());
+      case LOGIN -> new AuthChange.Login(in.text(), in.bytes(), 0);
       case TIMED_LOGIN -> new AuthChange.Login(in.text(), in.bytes(), in.varint());
       case ENROLL -> new AuthChange.Enroll(in.text(), in.list(ByteReader::text), in.varint());
       case DELETE_EXTERNAL -> new AuthChange.DeleteExternal(in.text(), in.varint());

@@ -24,7 +24,7 @@ public record AuthCopy(
     List<AuthRole> roles,
     SortedMap<String, Long> deleted) {
   /// The state of a new keyspace.
-  public static final AuthCopy NONE = new AuthCopy(false, 1, List.of(), List.of());
+  public static final AuthCopy NONE = AuthCopy.withoutDeletions(false, 1, List.of(), List.of());
 
   public AuthCopy {
     users = List.copyOf(users);
@@ -32,9 +32,10 @@ public record AuthCopy(
     deleted = Collections.unmodifiableSortedMap(new TreeMap<>(deleted));
   }
 
-  /// Without deleted users.
-  public AuthCopy(boolean enabled, long revision, List<AuthUser> users, List<AuthRole> roles) {
-    this(enabled, revision, users, roles, new TreeMap<>());
+  /// A copy that records no deleted users.
+  public static AuthCopy withoutDeletions(
+      boolean enabled, long revision, List<AuthUser> users, List<AuthRole> roles) {
+    return new AuthCopy(enabled, revision, users, roles, new TreeMap<>());
   }
 
   /// Whether there was ever a change.
@@ -64,7 +65,7 @@ public record AuthCopy(
         enabled,
         revision,
         users,
-        roles.stream().map(role -> new AuthRole(role.name(), role.permissions())).toList(),
+        roles.stream().map(role -> AuthRole.unsharded(role.name(), role.permissions())).toList(),
         deleted);
   }
 

@@ -30,8 +30,9 @@ public record AuthRole(
             : Collections.unmodifiableSortedMap(new TreeMap<>(sharded));
   }
 
-  public AuthRole(String name, List<RolePermission> permissions) {
-    this(name, permissions, Collections.emptySortedMap());
+  /// A role without permissions in sharded keyspaces.
+  public static AuthRole unsharded(String name, List<RolePermission> permissions) {
+    return new AuthRole(name, permissions, Collections.emptySortedMap());
   }
 
   /// The permissions in a sharded keyspace, or in [#OWN_KEYSPACE].

@@ -392,7 +392,9 @@ public final class AuthStore {
       return ErrorCode.USER_EXISTS;
     }
     changed(batch);
-    put(new AuthUser(add.name(), add.password(), add.passwordless(), List.of(), revision), batch);
+    put(
+        AuthUser.withoutLogins(add.name(), add.password(), add.passwordless(), List.of(), revision),
+        batch);
     return null;
   }
 
@@ -424,7 +426,9 @@ public final class AuthStore {
   private @Nullable ErrorCode resetRoot(PasswordHash password, WriteBatch batch) {
     sessions.closeAll();
     changed(batch);
-    put(new AuthUser(AuthUser.ROOT, password, false, List.of(AuthRole.ROOT), revision), batch);
+    put(
+        AuthUser.withoutLogins(AuthUser.ROOT, password, false, List.of(AuthRole.ROOT), revision),
+        batch);
     List.copyOf(users.values()).forEach(user -> put(user.with(user.password(), revision), batch));
     var refusal = enable(batch);
     resetObservers.forEach(Runnable::run);

@@ -34,9 +34,9 @@ public record AuthUser(
   }
 
   /// A user whose sessions all have the same roles.
-  public AuthUser(
+  public static AuthUser withoutLogins(
       String name, PasswordHash password, boolean passwordless, List<String> roles, long since) {
-    this(name, password, passwordless, roles, since, List.of());
+    return new AuthUser(name, password, passwordless, roles, since, List.of());
   }
 
   /// The revision for a session with exactly the roles `proved`; 0: there is none yet.
@@ -95,6 +95,6 @@ public record AuthUser(
   }
 
   AuthUser with(PasswordHash password, long since) {
-    return new AuthUser(name, password, passwordless, roles, since);
+    return AuthUser.withoutLogins(name, password, passwordless, roles, since);
   }
 }

@@ -53,7 +53,7 @@ record RoleChanges(AuthStore store, Map<String, AuthUser> users, Map<String, Aut
     if (roles.containsKey(name)) {
       return ErrorCode.ROLE_EXISTS;
     }
-    store.put(new AuthRole(name, List.of()), batch);
+    store.put(AuthRole.unsharded(name, List.of()), batch);
     store.changed(batch);
     return null;
   }
@@ -126,7 +126,8 @@ record RoleChanges(AuthStore store, Map<String, AuthUser> users, Map<String, Aut
     if (user == null && proved.isEmpty()) {
       return ErrorCode.PERMISSION_DENIED;
     }
-    user = user == null ? new AuthUser(name, PasswordHash.EXTERNAL, false, proved, 0) : user;
+    user =
+        user == null ? AuthUser.withoutLogins(name, PasswordHash.EXTERNAL, false, proved, 0) : user;
     if (login.issuedMillis() == AuthChange.Enroll.PRESENT) {
       user = user.keeping(proved::contains);
     }

@@ -99,7 +99,7 @@ public final class UserSessions {
   }
 
   void open(AuthUser user, Bytes secret, long index, long revision) {
-    open(user, new AuthChange.Login(user.name(), secret), index, revision, wallMillis());
+    open(user, new AuthChange.Login(user.name(), secret, 0), index, revision, wallMillis());
   }
 
   /// @param revision revision of the users and roles at the login

@@ -23,19 +23,16 @@ public record KeyspaceDescriptor(
   /// [ShardMap#DEFAULT_SHARD].
   public static final KeyspaceDescriptor DEFAULT =
       new KeyspaceDescriptor(
-          1, "default", Kind.ETCD, Partitioning.WHOLE, KeyspaceSettings.DEFAULT, false);
+          1,
+          "default",
+          Kind.ETCD,
+          Partitioning.WHOLE,
+          KeyspaceSettings.DEFAULT,
+          false,
+          false,
+          false);
 
   private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");
-
-  public KeyspaceDescriptor(
-      int id,
-      String name,
-      Kind kind,
-      Partitioning partitioning,
-      KeyspaceSettings settings,
-      boolean closing) {
-    this(id, name, kind, partitioning, settings, closing, false, false);
-  }
 
   /// The API of a keyspace.
   public enum Kind {

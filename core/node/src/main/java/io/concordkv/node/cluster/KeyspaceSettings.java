@@ -28,38 +28,12 @@ public record KeyspaceSettings(
   public static final Duration MAX_RETENTION = Duration.ofDays(30);
 
   /// Replicas on all members, with the engine of the default keyspace.
-  public static final KeyspaceSettings DEFAULT = new KeyspaceSettings(0, 0, 1 << 20, false);
+  public static final KeyspaceSettings DEFAULT =
+      new KeyspaceSettings(0, 0, 1 << 20, false, false, false, RateLimit.NONE, DEFAULT_RETENTION);
 
   public KeyspaceSettings {
     Check.that(replicas >= 0 && replicas <= 255, "a shard has 0 to 255 replicas");
     Check.that(quotaBytes >= 0 && flushBytes > 0, "sizes are not negative");
-  }
-
-  public KeyspaceSettings(
-      int replicas,
-      long quotaBytes,
-      long flushBytes,
-      boolean transactions,
-      boolean pinned,
-      boolean closed) {
-    this(
-        replicas,
-        quotaBytes,
-        flushBytes,
-        transactions,
-        pinned,
-        closed,
-        RateLimit.NONE,
-        DEFAULT_RETENTION);
-  }
-
-  public KeyspaceSettings(
-      int replicas, long quotaBytes, long flushBytes, boolean transactions, boolean pinned) {
-    this(replicas, quotaBytes, flushBytes, transactions, pinned, false);
-  }
-
-  public KeyspaceSettings(int replicas, long quotaBytes, long flushBytes, boolean transactions) {
-    this(replicas, quotaBytes, flushBytes, transactions, false);
   }
 
   /// The size of memtables on nodes whose own setting is `nodeBytes`.
@@ -89,6 +63,11 @@ public record KeyspaceSettings(
   public KeyspaceSettings withQuotaBytes(long bytes) {
     return new KeyspaceSettings(
         replicas, bytes, flushBytes, transactions, pinned, closed, rateLimit, idempotencyRetention);
+  }
+
+  public KeyspaceSettings withFlushBytes(long bytes) {
+    return new KeyspaceSettings(
+        replicas, quotaBytes, bytes, transactions, pinned, closed, rateLimit, idempotencyRetention);
   }
 
   public KeyspaceSettings withTransactions(boolean allowed) {

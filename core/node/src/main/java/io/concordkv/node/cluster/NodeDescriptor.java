@@ -20,10 +20,6 @@ public record NodeDescriptor(long id, List<Label> labels, boolean draining, bool
     forced &= draining;
   }
 
-  public NodeDescriptor(long id, List<Label> labels, boolean draining) {
-    this(id, labels, draining, false);
-  }
-
   /// The label [#DATACENTER] in lower case; empty: none.
   public String datacenter() {
     for (var label : labels) {

@@ -194,7 +194,7 @@ public final class ShardMap {
   /// The labels and the state of a node, which may have no row.
   public NodeDescriptor node(long id) {
     var known = index.nodes.get(id);
-    return known == null ? new NodeDescriptor(id, List.of(), false) : known;
+    return known == null ? new NodeDescriptor(id, List.of(), false, false) : known;
   }
 
   /// Creates an etcd keyspace with one shard on `founders`. Fails if the name is invalid or taken.
@@ -208,6 +208,8 @@ public final class ShardMap {
             KeyspaceDescriptor.Kind.ETCD,
             KeyspaceDescriptor.Partitioning.WHOLE,
             settings,
+            false,
+            false,
             false);
     return update(
         ShardMapFormat.row(keyspace),
@@ -229,7 +231,14 @@ public final class ShardMap {
     rows.add(
         ShardMapFormat.row(
             new KeyspaceDescriptor(
-                id, name, KeyspaceDescriptor.Kind.SHARDED, partitioning, settings, false)));
+                id,
+                name,
+                KeyspaceDescriptor.Kind.SHARDED,
+                partitioning,
+                settings,
+                false,
+                false,
+                false)));
     var points = HashBuckets.splitPoints(founders.size());
     for (int i = 0; i < founders.size(); i++) {
       var from = i == 0 ? Bytes.EMPTY : points.get(i - 1);

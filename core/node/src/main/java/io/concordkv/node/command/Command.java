@@ -186,17 +186,6 @@ public sealed interface Command {
       participants = List.copyOf(participants);
     }
 
-    /// A decision whose outcome is stored among those of first requests.
-    public Decide(
-        TransactionId transaction,
-        List<Long> participants,
-        Bytes idempotencyKey,
-        boolean resent,
-        boolean abort,
-        Operation.GuardedCommit part) {
-      this(transaction, participants, idempotencyKey, resent, abort, part, false);
-    }
-
     public Decide withPart(Operation.GuardedCommit other) {
       return new Decide(transaction, participants, idempotencyKey, resent, abort, other, keptApart);
     }

@@ -31,59 +31,6 @@ public record CommandEnvelope(
     Command command,
     @Nullable ShardPositions needs,
     @Nullable WriteKey key) {
-  /// An envelope without a key.
-  public CommandEnvelope(
-      long group,
-      long shardEpoch,
-      RequestId request,
-      String principal,
-      long authRevision,
-      long proposedAtMillis,
-      long mainRevision,
-      long authorityTerm,
-      long resolvedRevision,
-      Command command,
-      @Nullable ShardPositions needs) {
-    this(
-        group,
-        shardEpoch,
-        request,
-        principal,
-        authRevision,
-        proposedAtMillis,
-        mainRevision,
-        authorityTerm,
-        resolvedRevision,
-        command,
-        needs,
-        null);
-  }
-
-  /// An envelope without needs.
-  public CommandEnvelope(
-      long group,
-      long shardEpoch,
-      RequestId request,
-      String principal,
-      long authRevision,
-      long proposedAtMillis,
-      long mainRevision,
-      long authorityTerm,
-      long resolvedRevision,
-      Command command) {
-    this(
-        group,
-        shardEpoch,
-        request,
-        principal,
-        authRevision,
-        proposedAtMillis,
-        mainRevision,
-        authorityTerm,
-        resolvedRevision,
-        command,
-        null);
-  }
 
   /// The envelope for one shard without a user: the revision is assigned at application.
   public static CommandEnvelope of(

@@ -24,8 +24,9 @@ public sealed interface JournalCommand extends Command.TableChange {
   /// @param bumpsRevision whether `floor` holds for the revision, too
   record SetRole(ShardRole role, long stamp, long floor, boolean bumpsRevision)
       implements JournalCommand {
-    public SetRole(ShardRole role, long stamp) {
-      this(role, stamp, 0, false);
+    /// Sets the role, and leaves the revision as it is.
+    public static SetRole withoutBump(ShardRole role, long stamp) {
+      return new SetRole(role, stamp, 0, false);
     }
   }
 

@@ -20,10 +20,6 @@ public record WriteKey(
   /// The value of `keptAfter` for a first request.
   public static final long FIRST = Long.MAX_VALUE;
 
-  public WriteKey(WriteId id, long sequence, int fingerprint, long keptAfter) {
-    this(id, sequence, fingerprint, keptAfter, null);
-  }
-
   /// A checksum of the request. The bit of value 2 is set, so it is neither 0 nor
   /// [CommitKey#BLOCK].
   ///

@@ -200,7 +200,7 @@ public final class DestinationDriver {
     }
 
     private JournalCommand role(ShardRole role) {
-      return new JournalCommand.SetRole(role, stamp);
+      return JournalCommand.SetRole.withoutBump(role, stamp);
     }
 
     private void follow() {

@@ -17,7 +17,7 @@ import java.util.List;
 record TrialCopy(CopyContext context) {
   /// The quota of `default` counts only after the restore. Large memtables save compactions.
   private static final KeyspaceSettings SETTINGS =
-      new KeyspaceSettings(0, 1L << 50, 32 << 20, false);
+      KeyspaceSettings.DEFAULT.withQuotaBytes(1L << 50).withFlushBytes(32 << 20);
 
   private String name() {
     return "default~trial-" + context.copies().destination().task();

@@ -47,7 +47,7 @@ final class EtcdAuthRows {
     var passwordless = new boolean[1];
     EtcdRows.read(texts[4], (_, value) -> passwordless[0] = value != 0, (_, _) -> {}, 1);
     roles.sort(null);
-    return new AuthUser(
+    return AuthUser.withoutLogins(
         texts[1].toUtf8(), new PasswordHash(texts[2].detached()), passwordless[0], roles, revision);
   }
 
@@ -78,7 +78,7 @@ final class EtcdAuthRows {
           }
         },
         2);
-    return new AuthRole(name[0].toUtf8(), permissions);
+    return AuthRole.unsharded(name[0].toUtf8(), permissions);
   }
 
   private static RolePermission permission(Bytes message) {

@@ -205,7 +205,8 @@ public final class EtcdSnapshotFile implements AutoCloseable {
     while (rows.next()) {
       roles.add(EtcdAuthRows.role(rows.value()));
     }
-    return new AuthCopy(!enabled.isEmpty() && enabled.at(0) == 1, revision, users, roles);
+    return AuthCopy.withoutDeletions(
+        !enabled.isEmpty() && enabled.at(0) == 1, revision, users, roles);
   }
 
   /// A cursor over all versions in the order of their revisions. It starts before the first one.

@@ -16,15 +16,6 @@ public record AppliedStep(
     MvccStore.Applied changes,
     List<Mutation> writes,
     Command.@Nullable TransactionStep withSums) {
-  /// A step without adds.
-  public AppliedStep(StepResult result, MvccStore.Applied changes, List<Mutation> writes) {
-    this(result, changes, writes, null);
-  }
-
-  /// A step that changes no key.
-  public AppliedStep(StepResult result, MvccStore.Applied changes) {
-    this(result, changes, List.of());
-  }
 
   AppliedStep as(Command.TransactionStep step) {
     return new AppliedStep(result, changes, writes, step);

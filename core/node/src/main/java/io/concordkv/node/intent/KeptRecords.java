@@ -34,7 +34,7 @@ public final class KeptRecords {
   /// The entry that stores a copy or a fence.
   public static Command.Decide entry(TransactionId id) {
     var nothing = new Operation.GuardedCommit(List.of(), List.of(), List.of());
-    return new Command.Decide(id, PARTICIPANTS, Bytes.EMPTY, false, false, nothing);
+    return new Command.Decide(id, PARTICIPANTS, Bytes.EMPTY, false, false, nothing, false);
   }
 
   /// Whether a record with these participants is a copy or a fence.

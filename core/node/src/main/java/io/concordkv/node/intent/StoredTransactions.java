@@ -488,7 +488,7 @@ public final class StoredTransactions implements TransactionState {
   private AppliedStep write(Operation.GuardedCommit part, LoadedValues loaded, WriteBatch batch) {
     var writes = List.of(ChangeOnly.of(writes(part)));
     var changes = store.apply(writes, loaded, batch);
-    return new AppliedStep(done(), changes, writes);
+    return new AppliedStep(done(), changes, writes, null);
   }
 
   private static Operation.GuardedCommit writes(Operation.GuardedCommit part) {
@@ -500,7 +500,7 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private static AppliedStep unchanged(StepResult result) {
-    return new AppliedStep(result, new MvccStore.Applied(List.of(), List.of()));
+    return new AppliedStep(result, new MvccStore.Applied(List.of(), List.of()), List.of(), null);
   }
 
   @Override

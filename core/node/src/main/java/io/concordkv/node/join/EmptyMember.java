@@ -86,7 +86,7 @@ public final class EmptyMember {
   private void start(Bootstrap.Existing cluster, boolean founder) {
     var own = new TreeMap<String, List<String>>();
     own.put(self.name(), self.peerUrls());
-    bootstrap = new Bootstrap(self.name(), "", own, clientUrls, founder, cluster);
+    bootstrap = new Bootstrap(self.name(), "", own, clientUrls, founder, cluster, false);
   }
 
   /// The identity of the member; null while it has to wait.

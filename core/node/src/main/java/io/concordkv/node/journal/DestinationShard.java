@@ -23,10 +23,6 @@ public record DestinationShard(
     long position,
     long revision,
     long newestMillis) {
-  public DestinationShard(
-      long source, int keyspace, long local, long items, long position, long revision) {
-    this(source, keyspace, local, items, position, revision, 0);
-  }
 
   public DestinationShard withNewest(long millis) {
     return new DestinationShard(source, keyspace, local, items, position, revision, millis);
@@ -43,11 +39,11 @@ public record DestinationShard(
 
   /// A shard without any item.
   public static DestinationShard of(long source, int keyspace, long local) {
-    return new DestinationShard(source, keyspace, local, 0, ShardPositions.ABSENT, 0);
+    return new DestinationShard(source, keyspace, local, 0, ShardPositions.ABSENT, 0, 0);
   }
 
   public DestinationShard at(long nextItems, long nextPosition, long nextRevision) {
-    return new DestinationShard(source, keyspace, local, nextItems, nextPosition, nextRevision);
+    return new DestinationShard(source, keyspace, local, nextItems, nextPosition, nextRevision, 0);
   }
 
   /// The positions of `shards`, by their ids in the source.
@@ -74,7 +70,7 @@ public record DestinationShard(
 
   public static DestinationShard read(ByteReader in) {
     return new DestinationShard(
-        in.varint(), in.u32(), in.varint(), in.varint(), in.varint(), in.varint());
+        in.varint(), in.u32(), in.varint(), in.varint(), in.varint(), in.varint(), 0);
   }
 
   void writeRow(ByteWriter out) {

@@ -36,7 +36,9 @@ public final class SavedPermissions {
         case AuthChange.GrantIn(var in, AuthChange.GrantPermission(var role, var permission)) ->
             roles.put(
                 role,
-                roles.getOrDefault(role, new AuthRole(role, List.of())).grant(in, permission));
+                roles
+                    .getOrDefault(role, AuthRole.unsharded(role, List.of()))
+                    .grant(in, permission));
         case AuthChange.RevokeIn(var in, AuthChange.RevokePermission(var name, var span)) ->
             roles.computeIfPresent(name, (_, role) -> role.revoke(in, span));
         case AuthChange.RevokeAllIn(var in) ->

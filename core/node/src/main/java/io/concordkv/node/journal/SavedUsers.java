@@ -139,12 +139,12 @@ public final class SavedUsers {
   }
 
   AuthCopy copy() {
-    return new AuthCopy(
+    return AuthCopy.withoutDeletions(
         enabled,
         1,
         users.entrySet().stream()
             .map(each ->
-                new AuthUser(
+                AuthUser.withoutLogins(
                     each.getKey(),
                     each.getValue(),
                     false,

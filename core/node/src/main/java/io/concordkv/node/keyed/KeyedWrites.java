@@ -149,7 +149,7 @@ public final class KeyedWrites implements KeyedSubmission {
     }
     admission.submit(
         NO_CHANGE,
-        new WriteKey(key.id(), 0, other.fingerprint(), WriteKey.FIRST),
+        new WriteKey(key.id(), 0, other.fingerprint(), WriteKey.FIRST, null),
         new RequestStep<>(reply, _ -> reply.failed(reused), _ -> undecided.run()));
   }
 
@@ -228,7 +228,8 @@ public final class KeyedWrites implements KeyedSubmission {
         id,
         named.sequence(),
         bound == 0 ? WriteKey.fingerprint(user, write) : bound,
-        named.ageMillis() == IdempotencyKey.FIRST ? WriteKey.FIRST : keptAfter(named.ageMillis()));
+        named.ageMillis() == IdempotencyKey.FIRST ? WriteKey.FIRST : keptAfter(named.ageMillis()),
+        null);
   }
 
   private long keptAfter(long ageMillis) {

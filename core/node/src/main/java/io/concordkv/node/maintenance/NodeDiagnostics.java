@@ -65,7 +65,8 @@ public final class NodeDiagnostics {
         damages,
         shard.store().reloading()
             || (shard.journal().role() == ShardRole.STANDBY
-                && shard.copies().destination().isRestoring()));
+                && shard.copies().destination().isRestoring()),
+        List.of());
   }
 
   /// The checksum of all stored data.

@@ -4,7 +4,6 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.protocol.FrameKind;
-import io.concordkv.raft.RaftConfig;
 import io.concordkv.transport.Frame;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -40,29 +39,6 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
       voters = List.copyOf(voters);
     }
 
-    public Replica(
-        long shard,
-        long term,
-        boolean leads,
-        long bytes,
-        long entries,
-        long commits,
-        List<Long> voters) {
-      this(shard, term, leads, bytes, entries, commits, voters, ShardQuota.NONE);
-    }
-
-    public Replica(
-        long shard,
-        long term,
-        boolean leads,
-        long bytes,
-        long entries,
-        long commits,
-        List<Long> voters,
-        ShardQuota quota) {
-      this(shard, term, leads, bytes, entries, commits, voters, quota, 0);
-    }
-
     private Replica with(ShardQuota other, long readCount) {
       return new Replica(shard, term, leads, bytes, entries, commits, voters, other, readCount);
     }
@@ -71,14 +47,6 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
   public LoadReport {
     replicas = List.copyOf(replicas);
     unreached = List.copyOf(unreached);
-  }
-
-  public LoadReport(long version, List<Replica> replicas, int priority) {
-    this(version, replicas, priority, List.of());
-  }
-
-  public LoadReport(long version, List<Replica> replicas) {
-    this(version, replicas, RaftConfig.HIGHEST_PRIORITY);
   }
 
   public LoadReport withPriority(int priority) {
@@ -129,7 +97,9 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
                 each.varint(),
                 each.varint(),
                 each.varint(),
-                each.list(ByteReader::u64)));
+                each.list(ByteReader::u64),
+                ShardQuota.NONE,
+                0));
     int priority = in.u8();
     var quotas = in.list(each -> new ShardQuota(each.varint(), each.list(ByteReader::u32)));
     var unreached = in.list(ByteReader::u64);

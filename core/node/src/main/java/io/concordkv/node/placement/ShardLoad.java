@@ -21,17 +21,9 @@ public record ShardLoad(
     resting = List.copyOf(resting);
   }
 
-  public ShardLoad(long leader, long bytes, double entriesPerSecond, List<Long> outranked) {
-    this(leader, bytes, entriesPerSecond, outranked, 0, List.of());
-  }
-
-  public ShardLoad(long leader, long bytes, double entriesPerSecond) {
-    this(leader, bytes, entriesPerSecond, List.of());
-  }
-
   /// The load of a shard that must not change at present.
   public static ShardLoad unsettled(long bytes) {
-    return new ShardLoad(0, bytes, 0);
+    return new ShardLoad(0, bytes, 0, List.of(), 0, List.of());
   }
 
   /// Whether the shard has a leader, and its members are those of its placement.

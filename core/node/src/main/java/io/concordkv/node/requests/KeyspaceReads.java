@@ -55,12 +55,6 @@ public final class KeyspaceReads implements ShardComponent {
   private final Consumer<CorruptionError> damaged;
   private final boolean isDefault;
 
-  /// For the default keyspace.
-  public KeyspaceReads(
-      Env env, NodeConfig config, ShardStateMachine shard, Consumer<CorruptionError> damaged) {
-    this(env, config, KeyspaceDescriptor.DEFAULT.id(), shard, damaged);
-  }
-
   /// @param keyspace the id of the keyspace, which owns the memory of the responses
   /// @param damaged receives the error if a read finds damaged data; the request fails
   public KeyspaceReads(

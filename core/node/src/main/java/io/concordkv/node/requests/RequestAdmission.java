@@ -53,7 +53,7 @@ public final class RequestAdmission implements ShardComponent {
       request.accept(reply);
     } else {
       queue.admit(
-          new CallCost(CallCost.Kind.CLEANUP, cost.rows(), cost.writtenBytes()), reply, request);
+          CallCost.of(CallCost.Kind.CLEANUP, cost.rows(), cost.writtenBytes()), reply, request);
     }
   }
 

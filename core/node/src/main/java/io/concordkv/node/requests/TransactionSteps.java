@@ -88,7 +88,7 @@ public final class TransactionSteps {
     var command =
         EnvelopeCodec.encode(
             new CommandEnvelope(
-                group, 0, id, by.name(), by.revision(), millis, 0, 0, 0, step, needs));
+                group, 0, id, by.name(), by.revision(), millis, 0, 0, 0, step, needs, null));
     if (command.length() > config.maxEntryBytes()) {
       return ErrorCode.REQUEST_TOO_LARGE;
     }

@@ -79,7 +79,7 @@ public final class ShadowRequests {
   public void apply(ShadowCommand command, Reply<ShadowState> reply) {
     var added = additions(command);
     long bytes = added.stream().mapToLong(SpaceCost::of).sum();
-    var cost = new CallCost(CallCost.Kind.WRITE, added.size() + bytes / ROW_BYTES, bytes);
+    var cost = CallCost.of(CallCost.Kind.WRITE, added.size() + bytes / ROW_BYTES, bytes);
     shard
         .dispatcher()
         .start(reply, caller -> limits.withSlot(cost, caller, own -> start(command, added, own)));

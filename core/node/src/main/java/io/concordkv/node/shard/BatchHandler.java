@@ -25,8 +25,9 @@ interface BatchHandler<B extends ApplyBatch> {
       Sequel sequel,
       boolean addsData,
       Runnable respond) {
-    Result(AppliedChanges changes, boolean addsData, Runnable respond) {
-      this(changes, null, Sequel.NONE, addsData, respond);
+    /// The result of a batch that purges nothing and has no sequel.
+    static Result of(AppliedChanges changes, boolean addsData, Runnable respond) {
+      return new Result(changes, null, Sequel.NONE, addsData, respond);
     }
   }
 

@@ -191,7 +191,7 @@ final class ChangesHandler implements BatchHandler<ApplyBatch.Changes> {
         settlements.add(() -> listener.settled(envelope.request(), refusal));
       }
     }
-    return new Result(
+    return Result.of(
         changes,
         changes.addsData(),
         () -> {

@@ -93,7 +93,7 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
   private void load(ApplyBatch.Copy batch, Consumer<Prepared> ready) {
     if (!accepts(batch.command())) {
       Runnable refuse = () -> listener.settled(batch.envelope().request(), ErrorCode.COPY_OUTDATED);
-      ready.accept(_ -> new Result(AppliedChanges.NONE, isStage(batch), refuse));
+      ready.accept(_ -> Result.of(AppliedChanges.NONE, isStage(batch), refuse));
       return;
     }
     var replayed = unpack(batch);
@@ -314,7 +314,7 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
 
   private void stage(JournalCommand.Stage stage, long group, long index, WriteBatch rows) {
     if (stage.standby()) {
-      setRole(new JournalCommand.SetRole(ShardRole.STANDBY, stage.stamp()), rows);
+      setRole(JournalCommand.SetRole.withoutBump(ShardRole.STANDBY, stage.stamp()), rows);
     } else {
       journal.setRole(journal.role(), stage.stamp(), rows);
     }

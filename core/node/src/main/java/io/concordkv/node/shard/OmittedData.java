@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /// @param declarations the kind and the name of each that a file in the format of etcd lacks
 public record OmittedData(
     List<String> keyspaces, List<String> transactions, List<String> declarations) {
-  public static final OmittedData NONE = new OmittedData(List.of(), List.of());
+  public static final OmittedData NONE = new OmittedData(List.of(), List.of(), List.of());
 
   private static final int NAMED_KEYS = 3;
   private static final int NAMED_KEY_BYTES = 100;
@@ -32,10 +32,6 @@ public record OmittedData(
     keyspaces = List.copyOf(keyspaces);
     transactions = List.copyOf(transactions);
     declarations = List.copyOf(declarations);
-  }
-
-  public OmittedData(List<String> keyspaces, List<String> transactions) {
-    this(keyspaces, transactions, List.of());
   }
 
   /// The same data, with these declarations. Bindings of certificates are no data of a keyspace.
@@ -68,7 +64,8 @@ public record OmittedData(
             .map(KeyspaceDescriptor::name);
     return new OmittedData(
         names.sorted().toList(),
-        intents.filter(OmittedData::writes).map(OmittedData::name).toList());
+        intents.filter(OmittedData::writes).map(OmittedData::name).toList(),
+        List.of());
   }
 
   private static boolean writes(Intent intent) {

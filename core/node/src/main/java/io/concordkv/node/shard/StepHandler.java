@@ -20,7 +20,7 @@ record StepHandler(
   public void prepare(ApplyBatch.Step batch, Consumer<Prepared> ready) {
     if (!roleAllows(batch.command())) {
       Runnable refuse = () -> listener.applied(batch.envelope().request(), new StepResult.Moved());
-      ready.accept(_ -> new Result(AppliedChanges.NONE, false, refuse));
+      ready.accept(_ -> Result.of(AppliedChanges.NONE, false, refuse));
       return;
     }
     store.loadResults(StoredTransactions.resultIds(batch.command()), () -> load(batch, ready));
@@ -54,7 +54,7 @@ record StepHandler(
     Check.that(!changes.anyRejected(), "a checked part of a transaction is applied");
     journal.record(batch, step, rows);
     store.addObserverRows(changes, rows);
-    return new Result(
+    return Result.of(
         changes,
         true,
         () -> {

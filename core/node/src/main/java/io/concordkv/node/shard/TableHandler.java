@@ -24,7 +24,7 @@ record TableHandler(CommandApplier.Target shard, JournalWriter journal, ShardLis
     } else {
       Runnable refuse =
           () -> listener.applied(batch.envelope().request(), new Outcome.Rejected(why));
-      ready.accept(_ -> new Result(AppliedChanges.NONE, false, refuse));
+      ready.accept(_ -> Result.of(AppliedChanges.NONE, false, refuse));
     }
   }
 
@@ -47,7 +47,7 @@ record TableHandler(CommandApplier.Target shard, JournalWriter journal, ShardLis
     boolean addsData =
         command instanceof SplitCommand.Fill
             || (command instanceof Command.Auth(var change) && AuthSizes.cost(change) > 0);
-    return new Result(
+    return Result.of(
         AppliedChanges.NONE,
         addsData,
         () -> {

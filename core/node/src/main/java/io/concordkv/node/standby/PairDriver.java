@@ -363,7 +363,7 @@ final class PairDriver {
         return;
       }
       var ids = context.map().shards().stream().map(ShardDescriptor::id).toList();
-      journals.shards().submit(ids, new JournalCommand.SetRole(role, stamp), after(then));
+      journals.shards().submit(ids, JournalCommand.SetRole.withoutBump(role, stamp), after(then));
     }
 
     private void store(PairState next) {

@@ -37,7 +37,8 @@ record StandbyCut(
                 shard.source(),
                 0,
                 shard.position(),
-                shard.revision()));
+                shard.revision(),
+                0));
       }
     }
     return new StandbyCut(

@@ -167,7 +167,7 @@ public final class CheckedCommit {
           }
         };
     transactions.commit(
-        new CommitRequest(
+        CommitRequest.withoutAge(
             checkedParts(), request.priority(), rank, host.newKey(), false, leftMillis()),
         RequestStep.of(reply, checked));
   }

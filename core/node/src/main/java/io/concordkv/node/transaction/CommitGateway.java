@@ -248,7 +248,7 @@ final class CommitGateway {
         pending.remove(attempt);
         var revisions = new TreeMap<Long, Long>();
         commit.revisions.forEach(each -> revisions.put(each.shard(), each.revision()));
-        commit.reply.done(new CommitOutcome.Committed(commit.rank, revisions));
+        commit.reply.done(new CommitOutcome.Committed(commit.rank, revisions, null));
       }
       case AttemptResult.Failed(var shard, var condition) -> {
         pending.remove(attempt);

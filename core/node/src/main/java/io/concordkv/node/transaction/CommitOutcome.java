@@ -23,14 +23,6 @@ public sealed interface CommitOutcome {
     public Committed {
       revisions = Collections.unmodifiableMap(new TreeMap<>(revisions));
     }
-
-    public Committed(TransactionRank rank, Map<Long, Long> revisions) {
-      this(rank, revisions, null);
-    }
-
-    public Committed(TransactionRank rank) {
-      this(rank, Collections.emptySortedMap());
-    }
   }
 
   /// Another run of the block has committed with this result, so nothing was written. Without a

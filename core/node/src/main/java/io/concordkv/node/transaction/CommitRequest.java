@@ -70,14 +70,14 @@ public record CommitRequest(
   }
 
   /// A first request, or a resent one of an unknown age.
-  public CommitRequest(
+  public static CommitRequest withoutAge(
       List<Part> parts,
       Priority priority,
       @Nullable TransactionRank rank,
       Bytes idempotencyKey,
       boolean resent,
       long timeoutMillis) {
-    this(
+    return new CommitRequest(
         parts,
         priority,
         rank,
@@ -147,6 +147,6 @@ public record CommitRequest(
 
   /// The same commit after a request without a response.
   public CommitRequest sentAgain() {
-    return new CommitRequest(parts, priority, rank, idempotencyKey, true, timeoutMillis);
+    return CommitRequest.withoutAge(parts, priority, rank, idempotencyKey, true, timeoutMillis);
   }
 }

@@ -289,7 +289,8 @@ final class LedShard {
       var rank = holder.rank();
       var keys = holder.keys().stream().limit(MAX_KEYS).toList();
       open.add(
-          new OpenTransaction(rank.name(), rank, shard.id(), keyspace, keys, holder.ageMillis()));
+          new OpenTransaction(
+              rank.name(), rank, shard.id(), keyspace, keys, holder.ageMillis(), ""));
     }
     return open;
   }

@@ -27,7 +27,7 @@ public record LockKeysRequest(
   /// The parts by shard.
   PartPlan plan(ShardMap map, ShardRouters routers) {
     var key = Bytes.wrap(new byte[CommitRequest.KEY_BYTES]);
-    var commit = new CommitRequest(parts, priority, rank, key, false, timeoutMillis);
+    var commit = CommitRequest.withoutAge(parts, priority, rank, key, false, timeoutMillis);
     return PartPlan.of(commit, false, map, routers);
   }
 }

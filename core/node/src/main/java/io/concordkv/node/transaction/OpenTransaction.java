@@ -23,15 +23,4 @@ public record OpenTransaction(
   public OpenTransaction {
     keys = List.copyOf(keys);
   }
-
-  /// A transaction before its commit.
-  public OpenTransaction(
-      String name,
-      TransactionRank rank,
-      long shard,
-      int keyspace,
-      List<Bytes> keys,
-      long ageMillis) {
-    this(name, rank, shard, keyspace, keys, ageMillis, "");
-  }
 }

@@ -18,8 +18,9 @@ public record ReadVersion(Span span, long revision, long count, List<InShard> sh
     shards = List.copyOf(shards);
   }
 
-  public ReadVersion(Span span, long revision, long count) {
-    this(span, revision, count, List.of());
+  /// The version of a single key, or of a range within one shard.
+  public static ReadVersion inOneShard(Span span, long revision, long count) {
+    return new ReadVersion(span, revision, count, List.of());
   }
 
   /// The part of one shard. The read found nothing in a shard that it does not name, so the result
@@ -31,7 +32,7 @@ public record ReadVersion(Span span, long revision, long count, List<InShard> sh
     return shards.stream()
         .filter(each -> each.shard() == shard)
         .findFirst()
-        .map(each -> new ReadVersion(span, each.revision(), each.count()))
-        .orElseGet(() -> new ReadVersion(span, 0, -1));
+        .map(each -> ReadVersion.inOneShard(span, each.revision(), each.count()))
+        .orElseGet(() -> ReadVersion.inOneShard(span, 0, -1));
   }
 }

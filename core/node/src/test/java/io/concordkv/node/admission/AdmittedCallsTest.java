@@ -182,7 +182,7 @@ final class AdmittedCallsTest {
                 new CommitRequest.Part(
                     id, Principal.NOBODY, List.of(), List.of(), List.of(put("k" + number))))
             .toList();
-    return new CommitRequest(
+    return CommitRequest.withoutAge(
         parts, Priority.NORMAL, null, Bytes.of("%016d".formatted(number)), false, 5000);
   }
 

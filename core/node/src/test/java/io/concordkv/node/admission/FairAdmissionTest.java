@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 
 /// The rules of admission, with calls that end when the test says so.
 final class FairAdmissionTest {
-  private static final CallCost LARGE = new CallCost(CallCost.Kind.WRITE, 64, 100);
-  private static final CallCost CLEANUP = new CallCost(CallCost.Kind.CLEANUP, 1, 0);
+  private static final CallCost LARGE = CallCost.of(CallCost.Kind.WRITE, 64, 100);
+  private static final CallCost CLEANUP = CallCost.of(CallCost.Kind.CLEANUP, 1, 0);
   private static final int LARGE_CALLS = (int) (AdmissionWindow.LARGE_ROWS / LARGE.rows());
 
   private final Simulation simulation = new Simulation(1).withoutFaultSites();
@@ -203,7 +203,7 @@ final class FairAdmissionTest {
   @Test
   void small_calls_get_as_many_rows_as_one_large_call_of_another_keyspace() {
     IntStream.range(0, 100)
-        .forEach(client -> repeat(client, new CallCost(CallCost.Kind.WRITE, 1000, 0)));
+        .forEach(client -> repeat(client, CallCost.of(CallCost.Kind.WRITE, 1000, 0)));
     send(quiet, -1, CallCost.GET);
     overload(1000);
 
@@ -298,7 +298,7 @@ final class FairAdmissionTest {
 
   @Test
   void connections_get_equal_rows_whatever_the_number_and_size_of_their_calls() {
-    var half = new CallCost(CallCost.Kind.WRITE, 32, 0);
+    var half = CallCost.of(CallCost.Kind.WRITE, 32, 0);
     IntStream.range(0, 1000).forEach(_ -> repeat(1, LARGE));
     IntStream.range(0, 100).forEach(_ -> repeat(2, half));
     overload(300);

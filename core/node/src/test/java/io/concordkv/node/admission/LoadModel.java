@@ -110,7 +110,7 @@ final class LoadModel {
     }
 
     private Call send() {
-      steps.getFirst().admit(new CallCost(CallCost.Kind.WRITE, rows, 0), this, this::execute);
+      steps.getFirst().admit(CallCost.of(CallCost.Kind.WRITE, rows, 0), this, this::execute);
       return this;
     }
 

@@ -314,7 +314,7 @@ final class AuthStoreProperty {
       var checked = identitiesOf(user).toList();
       if (!checked.isEmpty()) {
         var identity = gen.oneOf(checked);
-        var refusal = apply(new AuthChange.Login(user, secret(index + 1)), identity.principal);
+        var refusal = apply(new AuthChange.Login(user, secret(index + 1), 0), identity.principal);
         assertThat(refusal == null).as("a login is accepted").isEqualTo(identity.valid);
         identity.loginIndex = index;
       }

@@ -25,7 +25,7 @@ final class AuthStoreTest {
 
   private @Nullable ErrorCode login(String user) {
     var by = new Principal(user, auth.revision());
-    return auth.apply(new AuthChange.Login(user, SECRET), by, 1, new WriteBatch());
+    return auth.apply(new AuthChange.Login(user, SECRET, 0), by, 1, new WriteBatch());
   }
 
   @Test

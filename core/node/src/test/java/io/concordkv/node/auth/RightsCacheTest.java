@@ -22,13 +22,13 @@ final class RightsCacheTest {
   void a_full_cache_starts_again_and_each_user_keeps_its_own_rights() {
     var roles = new HashMap<String, AuthRole>();
     var shared = IntStream.range(0, PERMISSIONS).mapToObj(i -> reading("shared" + i)).toList();
-    roles.put("shared", new AuthRole("shared", shared));
+    roles.put("shared", AuthRole.unsharded("shared", shared));
     var cache = new RightsCache(roles);
     long most = 0;
     for (int step = 0; step < 80; step++) {
       var name = "u" + step % 40;
-      roles.put(name, new AuthRole(name, List.of(reading(name))));
-      var user = new AuthUser(name, PasswordHash.NONE, false, List.of("shared", name), 1);
+      roles.put(name, AuthRole.unsharded(name, List.of(reading(name))));
+      var user = AuthUser.withoutLogins(name, PasswordHash.NONE, false, List.of("shared", name), 1);
       var rights = cache.of(user, "", 0);
       assertThat(
               Stream.of("shared7", name, "u" + (step + 1) % 40)

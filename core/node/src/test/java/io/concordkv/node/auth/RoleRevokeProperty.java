@@ -23,7 +23,7 @@ final class RoleRevokeProperty {
     var random = new Random(1);
     int repeated = 0;
     for (int run = 0; run < 200; run++) {
-      var role = new AuthRole("app", List.of());
+      var role = AuthRole.unsharded("app", List.of());
       for (int grants = random.nextInt(6); grants > 0; grants--) {
         var span = SPANS.get(random.nextInt(SPANS.size()));
         role = role.grant(keyspace, new RolePermission(random.nextInt(3), span));

@@ -25,8 +25,9 @@ final class SavedRolesTest {
                           + words[1].substring(0, 1).repeat(8)
                           + words[1].substring(1).repeat(45)));
         };
-    var user = new AuthUser(words[0], password, false, List.of("r"), Long.parseLong(words[2]));
-    return new AuthCopy(true, 9, List.of(user), List.of());
+    var user =
+        AuthUser.withoutLogins(words[0], password, false, List.of("r"), Long.parseLong(words[2]));
+    return AuthCopy.withoutDeletions(true, 9, List.of(user), List.of());
   }
 
   @ParameterizedTest

@@ -19,8 +19,8 @@ final class UserSessionsProperty implements Clock {
   private static final long TTL_MINUTES = UserSessions.DEFAULT_TTL.toMinutes();
   private static final List<AuthUser> USERS =
       List.of(
-          new AuthUser("local", PasswordHash.NONE, false, List.of(), 1),
-          new AuthUser("external", PasswordHash.EXTERNAL, false, List.of(), 1));
+          AuthUser.withoutLogins("local", PasswordHash.NONE, false, List.of(), 1),
+          AuthUser.withoutLogins("external", PasswordHash.EXTERNAL, false, List.of(), 1));
 
   private record Session(AuthUser user, long index, long opened, long used) {}
 
@@ -67,7 +67,7 @@ final class UserSessionsProperty implements Clock {
   /// The revision of a login equals its index.
   private void open(AuthUser user, Bytes secret, long index, long ageMinutes) {
     long at = minutes - ageMinutes;
-    var login = new AuthChange.Login(user.name(), secret);
+    var login = new AuthChange.Login(user.name(), secret, 0);
     sessions.open(user, login, index, index, TimeUnit.MINUTES.toMillis(at));
     model.put(secret, new Session(user, index, at, at));
   }

@@ -26,9 +26,15 @@ class UserSessionsTest implements Clock {
   void only_the_session_of_an_external_user_ends_while_it_is_in_use() {
     var sessions = new UserSessions(this);
     sessions.open(
-        new AuthUser("corp/a", PasswordHash.EXTERNAL, false, List.of(), 1), Bytes.of("a"), 1, 1);
+        AuthUser.withoutLogins("corp/a", PasswordHash.EXTERNAL, false, List.of(), 1),
+        Bytes.of("a"),
+        1,
+        1);
     sessions.open(
-        new AuthUser("local/b", PasswordHash.NONE, false, List.of(), 1), Bytes.of("b"), 2, 1);
+        AuthUser.withoutLogins("local/b", PasswordHash.NONE, false, List.of(), 1),
+        Bytes.of("b"),
+        2,
+        1);
     for (; minutes < 20; minutes++) {
       assertThat(sessions.use(Bytes.of("a"), 1)).isEqualTo(minutes <= 15 ? "corp/a" : null);
       assertThat(sessions.use(Bytes.of("b"), 2)).isEqualTo("local/b");
@@ -38,10 +44,10 @@ class UserSessionsTest implements Clock {
   @Test
   void a_late_login_has_only_the_rest_of_its_time() {
     var sessions = new UserSessions(this);
-    var user = new AuthUser("corp/a", PasswordHash.EXTERNAL, false, List.of(), 1);
+    var user = AuthUser.withoutLogins("corp/a", PasswordHash.EXTERNAL, false, List.of(), 1);
     for (int age : List.of(4, 6, -6)) {
       sessions.open(
-          user, new AuthChange.Login("corp/a", Bytes.of("s" + age)), 1, 1, -age * 60_000L);
+          user, new AuthChange.Login("corp/a", Bytes.of("s" + age), 0), 1, 1, -age * 60_000L);
     }
     assertThat(sessions.use(Bytes.of("s6"), 1)).isNull();
     assertThat(sessions.use(Bytes.of("s-6"), 1)).as("the clock was set back").isNull();

@@ -108,7 +108,8 @@ final class ShardMapTest {
 
     var b = keyspace(map, "b");
     var renamed =
-        new KeyspaceDescriptor(b.id(), "a", b.kind(), b.partitioning(), b.settings(), false);
+        new KeyspaceDescriptor(
+            b.id(), "a", b.kind(), b.partitioning(), b.settings(), false, false, false);
     assertThat(map.refusal(map.put(renamed))).isEqualTo(ErrorCode.KEYSPACE_EXISTS);
     var swapped = new ArrayList<>(map.put(renamed).rows());
     swapped.addAll(map.put(renamed).rows());
@@ -172,7 +173,7 @@ final class ShardMapTest {
     map = map.with(map.put(keyspace(map, "default").with(KeyspaceSettings.DEFAULT)));
     map = map.with(map.put(Objects.requireNonNull(map.shard(3)).placedOn(List.of(8L))));
     var labels = List.of(new NodeDescriptor.Label("zone", "x"));
-    map = map.with(map.put(new NodeDescriptor(7, labels, true)));
+    map = map.with(map.put(new NodeDescriptor(7, labels, true, false)));
     map = map.with(map.drop(keyspace(map, "a")));
 
     var rows = new ArrayList<ShardMapUpdate.Row>();
@@ -190,7 +191,7 @@ final class ShardMapTest {
   @Test
   void a_row_tells_that_the_keyspace_had_transactions() {
     for (long flushBytes : new long[] {1, 128, 1 << 20, Long.MAX_VALUE}) {
-      var off = new KeyspaceSettings(3, 0, flushBytes, false);
+      var off = KeyspaceSettings.DEFAULT.withReplicas(3).withFlushBytes(flushBytes);
       var never = KeyspaceDescriptor.DEFAULT.with(off);
       var had = never.with(off.withTransactions(true)).with(off).with(off).close();
 
@@ -232,7 +233,9 @@ final class ShardMapTest {
     var week = KeyspaceSettings.DEFAULT.withIdempotencyRetention(Duration.ofDays(7));
     for (var partitioning : List.of(before, before.placingKeys())) {
       for (var settings : List.of(KeyspaceSettings.DEFAULT, week)) {
-        var keyspace = new KeyspaceDescriptor(5, "ab", Kind.SHARDED, partitioning, settings, false);
+        var keyspace =
+            new KeyspaceDescriptor(
+                5, "ab", Kind.SHARDED, partitioning, settings, false, false, false);
         var row = ShardMapFormat.row(keyspace);
         assertThat(ShardMapFormat.keyspace(5, row.value())).isEqualTo(keyspace);
         assertThat(ShardMapFormat.isOfKeyspaceWithRetention(row))
@@ -243,10 +246,18 @@ final class ShardMapTest {
 
   @Test
   void the_format_is_frozen() {
-    var settings = new KeyspaceSettings(3, 300, 1 << 20, true);
+    var settings =
+        KeyspaceSettings.DEFAULT.withReplicas(3).withQuotaBytes(300).withTransactions(true);
     var hashed =
         new KeyspaceDescriptor(
-            5, "ab", Kind.SHARDED, Partitioning.hashed(HashInput.PATH, 2), settings, true);
+            5,
+            "ab",
+            Kind.SHARDED,
+            Partitioning.hashed(HashInput.PATH, 2),
+            settings,
+            true,
+            false,
+            false);
     var shard =
         new ShardDescriptor(
             6,
@@ -261,7 +272,7 @@ final class ShardMapTest {
             List.of(7L),
             List.of(7L, 8L),
             true);
-    var node = new NodeDescriptor(7, List.of(new NodeDescriptor.Label("zone", "x")), true);
+    var node = new NodeDescriptor(7, List.of(new NodeDescriptor.Label("zone", "x")), true, false);
     var lines = new ArrayList<String>();
     for (var row :
         List.of(

@@ -24,7 +24,7 @@ final class ShardRouterTest {
   private static ShardRouter router(Partitioning partitioning, List<Bytes> splitPoints) {
     var keyspace =
         new KeyspaceDescriptor(
-            7, "orders", Kind.SHARDED, partitioning, KeyspaceSettings.DEFAULT, false);
+            7, "orders", Kind.SHARDED, partitioning, KeyspaceSettings.DEFAULT, false, false, false);
     var shards = new ArrayList<ShardDescriptor>();
     var from = Bytes.EMPTY;
     for (int i = 0; i <= splitPoints.size(); i++) {

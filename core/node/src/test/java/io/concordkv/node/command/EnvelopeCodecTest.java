@@ -68,8 +68,8 @@ class EnvelopeCodecTest {
     return List.of(
         new Command.Prepare(transaction, rank, part),
         new Command.Decide(
-            transaction, List.of(3L, -4L), Bytes.of("0123456789abcdef"), true, false, part),
-        new Command.Decide(transaction, List.of(), Bytes.EMPTY, false, true, part),
+            transaction, List.of(3L, -4L), Bytes.of("0123456789abcdef"), true, false, part, false),
+        new Command.Decide(transaction, List.of(), Bytes.EMPTY, false, true, part, false),
         new Command.Decide(transaction, List.of(), Bytes.EMPTY, true, true, part, true),
         new Command.Resolve(transaction, true),
         new Command.Forget(List.of(transaction), 1L << 41),
@@ -134,7 +134,8 @@ class EnvelopeCodecTest {
   }
 
   private static CommandEnvelope envelope(Command command) {
-    return new CommandEnvelope(1, 2, new RequestId(3, 4, 5), "alice", 6, 7, 8, 9, 10, command);
+    return new CommandEnvelope(
+        1, 2, new RequestId(3, 4, 5), "alice", 6, 7, 8, 9, 10, command, null, null);
   }
 
   @ParameterizedTest
@@ -156,10 +157,10 @@ class EnvelopeCodecTest {
     for (var step :
         List.of(
             new Command.Prepare(id, new TransactionRank(Priority.LOW, 4, 5, 6), part),
-            new Command.Decide(id, List.of(), Bytes.EMPTY, false, false, part))) {
+            new Command.Decide(id, List.of(), Bytes.EMPTY, false, false, part, false))) {
       var envelope =
           new CommandEnvelope(
-              1, 0, new RequestId(1, 2, 3), "", 0, 0, 0, 0, 0, step, ShardPositions.NONE);
+              1, 0, new RequestId(1, 2, 3), "", 0, 0, 0, 0, 0, step, ShardPositions.NONE, null);
 
       assertThat(EnvelopeCodec.decode(EnvelopeCodec.encode(envelope))).isEqualTo(envelope);
     }
@@ -178,7 +179,7 @@ class EnvelopeCodecTest {
       for (var step :
           List.of(
               new Command.Prepare(id, new TransactionRank(Priority.LOW, 4, 5, 6), part),
-              new Command.Decide(id, List.of(), Bytes.EMPTY, false, false, part))) {
+              new Command.Decide(id, List.of(), Bytes.EMPTY, false, false, part, false))) {
         assertThat(CommandKind.of(step).feature().format())
             .isEqualTo(put.equals(add.put()) ? 11 : 12);
         assertThat(CommandKind.of(step).isTransactionStep()).isTrue();

@@ -101,6 +101,8 @@ final class ProtectionRulesTest {
                 : KeyspaceDescriptor.Kind.ETCD,
             KeyspaceDescriptor.Partitioning.WHOLE,
             KeyspaceSettings.DEFAULT,
+            false,
+            false,
             false);
     if (name.matches("ann|bob")) {
       tenants.put(keyspace, users(name));
@@ -110,12 +112,12 @@ final class ProtectionRulesTest {
 
   private static AuthCopy users(String name) {
     var role =
-        new AuthRole("r", List.of())
+        AuthRole.unsharded("r", List.of())
             .grant("wide", new RolePermission(RolePermission.READ, Span.of(Bytes.of("k"))));
-    return new AuthCopy(
+    return AuthCopy.withoutDeletions(
         true,
         2,
-        List.of(new AuthUser(name, PasswordHash.NONE, true, List.of("r"), 2)),
+        List.of(AuthUser.withoutLogins(name, PasswordHash.NONE, true, List.of("r"), 2)),
         List.of(role));
   }
 
@@ -152,13 +154,13 @@ final class ProtectionRulesTest {
         Stream.of(users.split(" ", -1))
             .map(each -> each.split("=", -1))
             .map(each ->
-                new AuthUser(
+                AuthUser.withoutLogins(
                     each[0],
                     special.getOrDefault(each[1], new PasswordHash(Bytes.of(each[1]))),
                     false,
                     List.of(),
                     2));
-    return new AuthCopy(enabled, 2, all.toList(), List.of());
+    return AuthCopy.withoutDeletions(enabled, 2, all.toList(), List.of());
   }
 
   @Test

@@ -62,7 +62,7 @@ final class ConsistentCutsTest {
         .keyspaces()
         .create(
             "orders",
-            new KeyspaceSettings(0, 0, 1 << 20, true),
+            KeyspaceSettings.DEFAULT.withTransactions(true),
             Partitioning.hashed(HashInput.KEY, 0),
             SHARDS,
             expect(_ -> {}));
@@ -146,7 +146,7 @@ final class ConsistentCutsTest {
     node()
         .transactions()
         .commit(
-            new CommitRequest(List.of(part), Priority.NORMAL, null, key, false, 10_000),
+            CommitRequest.withoutAge(List.of(part), Priority.NORMAL, null, key, false, 10_000),
             expect(_ -> then.run()));
   }
 

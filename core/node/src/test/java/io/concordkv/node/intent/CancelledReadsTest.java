@@ -11,6 +11,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.browse.VersionsQuery;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
@@ -53,7 +54,9 @@ final class CancelledReadsTest {
     simulation.runFor(Duration.ofSeconds(5));
     assertThat(shard.engine.files()).hasSize(1);
     int files = shard.env.files().list("state").size();
-    var reads = new KeyspaceReads(shard.env, NodeConfig.DEFAULT, shard.state(), _ -> {});
+    var reads =
+        new KeyspaceReads(
+            shard.env, NodeConfig.DEFAULT, KeyspaceDescriptor.DEFAULT.id(), shard.state(), _ -> {});
     var old = RangeQuery.of(Span.of(KEY)).at(2);
 
     reads.range(old, true, cancelled());

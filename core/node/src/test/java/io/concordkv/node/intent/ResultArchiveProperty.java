@@ -78,7 +78,7 @@ final class ResultArchiveProperty {
   }
 
   private void write(WriteId id, long index, WriteBatch batch) {
-    results.add(new WriteKey(id, index, 2, 0), new Result.PutDone(1, null), index, batch);
+    results.add(new WriteKey(id, index, 2, 0, null), new Result.PutDone(1, null), index, batch);
     model.put(id, new Stored(index, -1));
   }
 

@@ -38,7 +38,7 @@ final class StoredAddsTest {
   }
 
   private StepResult decide(Addition add) {
-    return shard.step(new Command.Decide(ID, List.of(), KEY, false, false, part(add)));
+    return shard.step(new Command.Decide(ID, List.of(), KEY, false, false, part(add), false));
   }
 
   private void put(String value, long lease) {
@@ -92,7 +92,7 @@ final class StoredAddsTest {
     var key = new CommitKey(KEY, fingerprint, null).encode();
     var put = new Operation.Put(COUNTER, Bytes.of("5"), 0, false, false, false);
     var part = new Operation.GuardedCommit(List.of(), List.of(put), List.of());
-    shard.step(new Command.Decide(ID, List.of(), key, false, false, part));
+    shard.step(new Command.Decide(ID, List.of(), key, false, false, part, false));
     assertThat(shard.transactions().sum(key)).isEqualTo(sum);
   }
 
@@ -124,7 +124,7 @@ final class StoredAddsTest {
     var add = new Addition(COUNTER, 1, 0, 9);
     var part = new Operation.GuardedCommit(List.of(add.condition()), List.of(put), List.of());
     var idempotencyKey = Bytes.of(key.repeat(16));
-    return shard.step(new Command.Decide(ID, List.of(), idempotencyKey, false, false, part));
+    return shard.step(new Command.Decide(ID, List.of(), idempotencyKey, false, false, part, false));
   }
 
   @Test
@@ -164,7 +164,7 @@ final class StoredAddsTest {
             adds.stream().map(Addition::condition).toList(),
             adds.stream().<Operation>map(Addition::put).toList(),
             List.of());
-    assertThat(shard.step(new Command.Decide(ID, List.of(), KEY, false, false, part)))
+    assertThat(shard.step(new Command.Decide(ID, List.of(), KEY, false, false, part, false)))
         .isEqualTo(new StepResult.Done(2));
     assertThat(shard.transactions().sum(KEY)).isNull();
   }

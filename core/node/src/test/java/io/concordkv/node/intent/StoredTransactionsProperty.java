@@ -97,7 +97,7 @@ final class StoredTransactionsProperty {
         var key = new ByteWriter().u64(gen.below(20)).u64(7).finish();
         var participants = gen.flag() ? List.of(4L) : List.<Long>of();
         yield new Command.Decide(
-            transaction, participants, key, gen.flag(), gen.oneIn(8), part(gen));
+            transaction, participants, key, gen.flag(), gen.oneIn(8), part(gen), false);
       }
       case 2 -> new Command.Resolve(transaction, gen.flag());
       case 3 -> new Command.Forget(List.of(transaction), gen.below(number + 1));

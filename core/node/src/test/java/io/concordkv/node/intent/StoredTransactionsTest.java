@@ -63,7 +63,7 @@ final class StoredTransactionsTest {
 
   private static Command.Decide decide(
       TransactionId transaction, Bytes key, boolean resent, Operation.GuardedCommit part) {
-    return new Command.Decide(transaction, List.of(5L, 6L), key, resent, false, part);
+    return new Command.Decide(transaction, List.of(5L, 6L), key, resent, false, part, false);
   }
 
   private void resolve(TransactionId transaction, boolean committed) {
@@ -152,7 +152,7 @@ final class StoredTransactionsTest {
   @Test
   void an_aborted_decision_stores_the_failure() {
     var part = part(List.of(), put("a", "1"));
-    var abort = new Command.Decide(ONE, List.of(5L), KEY, true, true, part);
+    var abort = new Command.Decide(ONE, List.of(5L), KEY, true, true, part, false);
 
     assertThat(shard.step(abort)).isEqualTo(new StepResult.Failed(-1));
     assertThat(shard.step(decide(TWO, KEY, true, part))).isEqualTo(new StepResult.Failed(-1));
@@ -426,7 +426,7 @@ final class StoredTransactionsTest {
     var nothing = part(List.of());
     assertThat(shard.transactions().hasOutcomes()).isFalse();
     shard.step(decide(ONE, KEY, false, nothing));
-    shard.step(new Command.Decide(TWO, List.of(5L), OTHER_KEY, true, true, nothing));
+    shard.step(new Command.Decide(TWO, List.of(5L), OTHER_KEY, true, true, nothing, false));
     assertThat(shard.transactions().isDrained()).as("a record waits for participants").isFalse();
 
     var half = new TestShard(simulation, "b").transactions();
@@ -462,7 +462,7 @@ final class StoredTransactionsTest {
     shard.step(prepare);
     assertThat(replayed(prepare)).isEqualTo(done(1));
     assertThat(replayed(decide(TWO, KEY, false, part))).isNull();
-    assertThat(replayed(new Command.Decide(TWO, List.of(5L), KEY, true, true, part)))
+    assertThat(replayed(new Command.Decide(TWO, List.of(5L), KEY, true, true, part, false)))
         .isEqualTo(new StepResult.Failed(-1));
   }
 

@@ -107,7 +107,18 @@ final class TestShard implements ShardListener {
   static Bytes encode(long epoch, Principal by, Command command) {
     return EnvelopeCodec.encode(
         new CommandEnvelope(
-            1, epoch, new RequestId(1, 1, 1), by.name(), by.revision(), 0, 0, 0, 0, command));
+            1,
+            epoch,
+            new RequestId(1, 1, 1),
+            by.name(),
+            by.revision(),
+            0,
+            0,
+            0,
+            0,
+            command,
+            null,
+            null));
   }
 
   /// Applies commands in one batch.

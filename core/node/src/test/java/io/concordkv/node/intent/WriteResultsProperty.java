@@ -62,7 +62,7 @@ final class WriteResultsProperty {
   }
 
   private void write(WriteId id, long sequence, long revision, WriteBatch batch) {
-    var key = new WriteKey(id, sequence, 2, WriteKey.FIRST);
+    var key = new WriteKey(id, sequence, 2, WriteKey.FIRST, null);
     if (results.refusal(key) == null) {
       results.add(key, new Result.PutDone(revision, null), index, batch);
       model.put(id, new Stored(index, sequence, revision));
@@ -97,9 +97,9 @@ final class WriteResultsProperty {
           .isEqualTo(known);
       for (long sequence = 0; sequence < 4; sequence++) {
         boolean copy = known != null && sequence <= known.sequence;
-        assertThat(results.refusal(new WriteKey(id, sequence, 2, gap)))
+        assertThat(results.refusal(new WriteKey(id, sequence, 2, gap, null)))
             .isEqualTo(copy ? ErrorCode.ALREADY_COMMITTED : null);
-        assertThat(results.refusal(new WriteKey(id, sequence, 2, gap - 1)))
+        assertThat(results.refusal(new WriteKey(id, sequence, 2, gap - 1, null)))
             .isEqualTo(copy ? ErrorCode.ALREADY_COMMITTED : ErrorCode.OUTCOME_FORGOTTEN);
       }
     }

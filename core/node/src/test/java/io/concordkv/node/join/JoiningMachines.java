@@ -159,7 +159,7 @@ final class JoiningMachines {
           throw identity.removed();
         }
         var own = new TreeMap<>(Map.of(name, List.of(url)));
-        open(new Bootstrap(name, "", own, List.of(), false, null));
+        open(new Bootstrap(name, "", own, List.of(), false, null, false));
       } catch (ConcordException refused) {
         rejection = String.valueOf(refused.getMessage());
         returning = null;

@@ -47,7 +47,7 @@ final class JournalRecordsTest {
         List.of(
             item(0, put),
             item(Long.MAX_VALUE / 2 + 1, put),
-            item(1, new Command.Auth(new AuthChange.Login("root", Bytes.of("secret")))),
+            item(1, new Command.Auth(new AuthChange.Login("root", Bytes.of("secret"), 0))),
             new JournalItem.Drop(0, ShardPositions.NONE))) {
       assertThatThrownBy(() -> JournalRecords.check(invalid))
           .as("%s", invalid)
@@ -68,7 +68,7 @@ final class JournalRecordsTest {
                 new Command.Change(
                     new Operation.GuardedCommit(List.of(), List.of(), List.of(part))),
                 new Command.Prepare(ID, new TransactionRank(Priority.NORMAL, 1, 1, 1), part),
-                new Command.Decide(ID, List.of(2L), Bytes.EMPTY, false, false, part)))
+                new Command.Decide(ID, List.of(2L), Bytes.EMPTY, false, false, part, false)))
         .map(command -> TrialItems.comparesValues(item(1, command)))
         .containsOnly(target == Compare.Target.VALUE);
   }
@@ -81,7 +81,7 @@ final class JournalRecordsTest {
     var key = new CommitKey(Bytes.of("0123456789abcdef"), 2, claim);
     var decide =
         new Command.Decide(
-            ID, List.of(2L), key.encode(), false, false, comparing(Compare.Target.VERSION));
+            ID, List.of(2L), key.encode(), false, false, comparing(Compare.Target.VERSION), false);
     var nothing = new Operation.GuardedCommit(List.of(), List.of(), List.of());
     assertThat(JournalRecords.effect(decide, new StepResult.Done(2))).isEqualTo(decide);
     assertThat(JournalRecords.effect(decide, new StepResult.Failed(0)))
@@ -92,7 +92,8 @@ final class JournalRecordsTest {
                 new CommitKey(key.request(), 2, null).encode(),
                 false,
                 true,
-                nothing));
+                nothing,
+                false));
   }
 
   /// The index of the source's log would delete other idempotency keys in the copy.

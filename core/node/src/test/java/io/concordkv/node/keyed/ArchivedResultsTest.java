@@ -221,7 +221,7 @@ final class ArchivedResultsTest {
       node()
           .transactions()
           .commit(
-              new CommitRequest(List.of(part), Priority.NORMAL, null, key, false, 10_000),
+              CommitRequest.withoutAge(List.of(part), Priority.NORMAL, null, key, false, 10_000),
               Reply.from(responses::add, error -> responses.add(error.code())));
       pass(Duration.ofSeconds(1));
       archive(shard());

@@ -361,7 +361,8 @@ final class KeyedWritesTest {
             List.of(add.condition()),
             List.of(add.put()));
     var key = Bytes.wrap(new byte[CommitRequest.KEY_BYTES]);
-    var request = new CommitRequest(List.of(part), Priority.NORMAL, null, key, resent, 10_000);
+    var request =
+        CommitRequest.withoutAge(List.of(part), Priority.NORMAL, null, key, resent, 10_000);
     var ends = new ArrayList<Object>();
 
     var transactions = nodes.one("n0").node().transactions();

@@ -361,7 +361,7 @@ final class UpgradeTest {
             KeyspaceDescriptor.DEFAULT.id(), Principal.CLUSTER, List.of(), List.of(), List.of(put));
     var key = new CommitKey(Bytes.wrap(new byte[CommitRequest.KEY_BYTES]), CommitKey.BLOCK, null);
     var request =
-        new CommitRequest(List.of(part), Priority.NORMAL, null, key.encode(), false, 5000);
+        CommitRequest.withoutAge(List.of(part), Priority.NORMAL, null, key.encode(), false, 5000);
     Consumer<Reply<CommitOutcome>> commit =
         reply -> at.node().transactions().commit(request, reply);
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class DrainedCopiesTest {
   private static final NodeConfig CONFIG =
       NodeConfig.builder()
-          .members(new MemberRules(true, 1, 0, Duration.ofSeconds(20), null))
+          .members(new MemberRules(true, 1, 0, Duration.ofSeconds(20), null, 0, true))
           .build();
   private static final long SHARD = 2;
 

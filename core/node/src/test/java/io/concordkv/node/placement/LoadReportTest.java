@@ -6,6 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.raft.RaftConfig;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,10 @@ final class LoadReportTest {
 
   private static LoadReport report(ShardQuota quota) {
     return new LoadReport(
-        3, List.of(new LoadReport.Replica(2, 4, true, 5, 6, 7, List.of(8L), quota)));
+        3,
+        List.of(new LoadReport.Replica(2, 4, true, 5, 6, 7, List.of(8L), quota, 0)),
+        RaftConfig.HIGHEST_PRIORITY,
+        List.of());
   }
 
   @Test
@@ -41,7 +45,9 @@ final class LoadReportTest {
   void reads_follow_all_other_fields() {
     var replica = new LoadReport.Replica(2, 4, true, 5, 6, 7, List.of(8L), ShardQuota.NONE, 99);
     for (var unreached : List.of(List.<Long>of(), List.of(9L))) {
-      var report = new LoadReport(3, List.of(replica)).withUnreached(unreached);
+      var report =
+          new LoadReport(3, List.of(replica), RaftConfig.HIGHEST_PRIORITY, List.of())
+              .withUnreached(unreached);
       var others =
           new ByteWriter()
               .raw(WITHOUT_QUOTAS)
@@ -65,7 +71,10 @@ final class LoadReportTest {
     var replica =
         new LoadReport.Replica(
             2, 1, node == 1, 0, entries, 0, List.of(voters), ShardQuota.NONE, reads);
-    reports.put(node, new LoadReport(1, List.of(replica)), seconds * 1_000_000_000);
+    reports.put(
+        node,
+        new LoadReport(1, List.of(replica), RaftConfig.HIGHEST_PRIORITY, List.of()),
+        seconds * 1_000_000_000);
     return Objects.requireNonNull(reports.loads(map).get(2L));
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.raft.RaftConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -32,8 +33,12 @@ final class MemberDeparturesTest {
 
   /// The node reports on the present map that it leads the shard.
   private void leads(long node, Long... voters) {
-    var replica = new LoadReport.Replica(SHARD, 1, true, 0, 0, 0, List.of(voters));
-    reports.put(node, new LoadReport(map.version(), List.of(replica)), 0);
+    var replica =
+        new LoadReport.Replica(SHARD, 1, true, 0, 0, 0, List.of(voters), ShardQuota.NONE, 0);
+    reports.put(
+        node,
+        new LoadReport(map.version(), List.of(replica), RaftConfig.HIGHEST_PRIORITY, List.of()),
+        0);
   }
 
   private @Nullable ErrorCode refusal(Long... alive) {

@@ -69,7 +69,7 @@ final class PlacementRulesProperty {
     if (gen.flag()) {
       labels.add(new NodeDescriptor.Label(PlacementNode.MACHINE, "m" + gen.below(5)));
     }
-    map = map.with(map.put(new NodeDescriptor(id, labels, false)));
+    map = map.with(map.put(new NodeDescriptor(id, labels, false, false)));
   }
 
   private long someNode() {
@@ -152,7 +152,7 @@ final class PlacementRulesProperty {
     for (long id = 1; id <= 6; id++) {
       members.add(id);
       var zone = new NodeDescriptor.Label(PlacementNode.ZONE, "z" + id % 3);
-      map = map.with(map.put(new NodeDescriptor(id, List.of(zone), false)));
+      map = map.with(map.put(new NodeDescriptor(id, List.of(zone), false, false)));
     }
     for (int i = 0; i < 10; i++) {
       var chosen = new PlacementRules(map, nodes()).choose(3, List.of());

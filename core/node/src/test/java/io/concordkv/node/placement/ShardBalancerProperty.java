@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.NodeDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.raft.RaftConfig;
 import io.concordkv.testkit.Gen;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,10 +37,12 @@ final class ShardBalancerProperty {
       var placement = List.of(shard == 4 ? 2L : 1L);
       map = map.with(map.create("k" + shard, KeyspaceSettings.DEFAULT.withReplicas(1), placement));
       long bytes = shard == 4 ? 2L << 30 : 1L << 30;
-      onFirst.add(new LoadReport.Replica(shard, 1, true, bytes, 0, 0, List.of(1L)));
+      onFirst.add(
+          new LoadReport.Replica(shard, 1, true, bytes, 0, 0, List.of(1L), ShardQuota.NONE, 0));
     }
     var reports = new LoadReports();
-    reports.put(1, new LoadReport(map.version(), onFirst), 0);
+    reports.put(
+        1, new LoadReport(map.version(), onFirst, RaftConfig.HIGHEST_PRIORITY, List.of()), 0);
     nodes = List.of(PlacementNode.of(map, 1, false, true), PlacementNode.of(map, 2, false, true));
     var plan = ShardBalancer.plan(map, nodes, reports.loads(map), BalancingStrategy.BYTES, false);
     assertThat(plan.placements()).isEmpty();
@@ -52,11 +55,12 @@ final class ShardBalancerProperty {
     var led = new ArrayList<LoadReport.Replica>();
     for (long shard = 2; shard <= 7; shard++) {
       map = map.with(map.create("k" + shard, KeyspaceSettings.DEFAULT, all));
-      led.add(new LoadReport.Replica(shard, 1, true, 0, 0, 0, all));
+      led.add(new LoadReport.Replica(shard, 1, true, 0, 0, 0, all, ShardQuota.NONE, 0));
     }
     var reports = new LoadReports();
     for (long node : all) {
-      var report = new LoadReport(map.version(), node == 1 ? led : List.of(), node == 2 ? 3 : 7);
+      var report =
+          new LoadReport(map.version(), node == 1 ? led : List.of(), node == 2 ? 3 : 7, List.of());
       reports.put(node, LoadReport.read(report.frame().payload()), 0);
     }
     nodes = all.stream().map(node -> PlacementNode.of(map, node, false, true)).toList();
@@ -91,7 +95,7 @@ final class ShardBalancerProperty {
       if (gen.flag()) {
         labels.add(new NodeDescriptor.Label(PlacementNode.ZONE, "z" + gen.below(3)));
       }
-      map = map.with(map.put(new NodeDescriptor(id, labels, gen.oneIn(6))));
+      map = map.with(map.put(new NodeDescriptor(id, labels, gen.oneIn(6), false)));
       ids.add(id);
     }
     nodes = ids.stream().map(id -> PlacementNode.of(map, id, false, !gen.oneIn(8))).toList();
@@ -109,7 +113,7 @@ final class ShardBalancerProperty {
       if (!gen.oneIn(8)) {
         long leader = new ArrayList<>(placement).get(gen.below(replicas));
         long bytes = gen.flag() ? 0 : gen.below(100_000_000);
-        loads.put(i + 2L, new ShardLoad(leader, bytes, gen.below(1000)));
+        loads.put(i + 2L, new ShardLoad(leader, bytes, gen.below(1000), List.of(), 0, List.of()));
       }
     }
   }
@@ -166,7 +170,7 @@ final class ShardBalancerProperty {
   }
 
   private static ShardLoad leadBy(ShardLoad load, long leader) {
-    return new ShardLoad(leader, load.bytes(), load.entriesPerSecond());
+    return new ShardLoad(leader, load.bytes(), load.entriesPerSecond(), List.of(), 0, List.of());
   }
 
   @Test
@@ -175,7 +179,7 @@ final class ShardBalancerProperty {
       map =
           map.with(
               map.create("k" + i, KeyspaceSettings.DEFAULT.withReplicas(3), List.of(1L, 2L, 3L)));
-      loads.put(i + 2L, new ShardLoad(1, 0, 0));
+      loads.put(i + 2L, new ShardLoad(1, 0, 0, List.of(), 0, List.of()));
     }
     nodes =
         List.of(1L, 2L, 3L, 4L).stream().map(id -> PlacementNode.of(map, id, false, true)).toList();

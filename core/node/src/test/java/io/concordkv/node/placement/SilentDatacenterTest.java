@@ -20,7 +20,7 @@ class SilentDatacenterTest {
   @CsvSource({"east, true", "north, false"})
   void a_silent_member_is_replaced_only_while_its_datacenter_answers(
       String spareSite, boolean stays) {
-    var rules = new MemberRules(true, 1, 0, Duration.ofSeconds(5), null, 0);
+    var rules = new MemberRules(true, 1, 0, Duration.ofSeconds(5), null, 0, true);
     var nodes = TestNodes.found(4, NodeConfig.builder().members(rules).build());
     var sites = List.of("east", "west", "north", spareSite);
     for (int i = 0; i < sites.size(); i++) {

@@ -82,7 +82,7 @@ class NodeLivesTest {
     for (var name : List.of(NAME, "n2", "n3")) {
       members.put(name, List.of("http://" + name + ":2380"));
     }
-    var bootstrap = new Bootstrap(NAME, "lives", members, List.of("http://n1:2379"));
+    var bootstrap = Bootstrap.founder(NAME, "lives", members, List.of("http://n1:2379"));
     opened.loop().post(() -> node = Node.open(opened, NodeConfig.DEFAULT, bootstrap, this::dial));
     simulation.runFor(Duration.ofMillis(200));
     leader =

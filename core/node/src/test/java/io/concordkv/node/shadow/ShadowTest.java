@@ -280,11 +280,17 @@ final class ShadowTest {
   @Test
   void the_copy_of_users_never_turns_authentication_off() {
     follow();
-    var root = new AuthUser("root", new PasswordHash(Bytes.of("hash")), false, List.of("root"), 4);
+    var root =
+        AuthUser.withoutLogins(
+            "root", new PasswordHash(Bytes.of("hash")), false, List.of("root"), 4);
     var _ =
-        apply(new ShadowCommand.SetUsers(OWNER, new AuthCopy(true, 4, List.of(root), List.of())));
+        apply(
+            new ShadowCommand.SetUsers(
+                OWNER, AuthCopy.withoutDeletions(true, 4, List.of(root), List.of())));
     var again =
-        apply(new ShadowCommand.SetUsers(OWNER, new AuthCopy(true, 2, List.of(root), List.of())));
+        apply(
+            new ShadowCommand.SetUsers(
+                OWNER, AuthCopy.withoutDeletions(true, 2, List.of(root), List.of())));
     assertThat(again.authRevision()).isEqualTo(5);
     refused(
         ErrorCode.SHADOW_REFUSED, () -> apply(new ShadowCommand.SetUsers(OWNER, AuthCopy.NONE)));
@@ -318,7 +324,8 @@ final class ShadowTest {
             new ShadowCommand.Load(OWNER, List.of(), 5, 6),
             new ShadowCommand.Replay(OWNER, 1, List.of(reading), List.of()),
             new ShadowCommand.SetLeases(OWNER, List.of(new StoredLease(0, 1)), List.of()),
-            new ShadowCommand.SetUsers(OWNER, new AuthCopy(true, 2, List.of(), List.of())),
+            new ShadowCommand.SetUsers(
+                OWNER, AuthCopy.withoutDeletions(true, 2, List.of(), List.of())),
             new ShadowCommand.Update(OWNER, 0, 0, ShadowMode.CLOSED, false, 0, Bytes.EMPTY))) {
       refused(ErrorCode.BAD_JOURNAL_CALL, () -> apply(command));
     }

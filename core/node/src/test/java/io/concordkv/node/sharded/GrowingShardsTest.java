@@ -325,7 +325,7 @@ final class GrowingShardsTest {
         TestNodes.found(
             1,
             NodeConfig.builder()
-                .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 1000))
+                .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 1000, true))
                 .build());
     create(1);
     IntStream.range(0, 30).forEach(i -> put("{ann}" + i, 0));

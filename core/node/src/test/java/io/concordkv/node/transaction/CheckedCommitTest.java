@@ -55,7 +55,7 @@ final class CheckedCommitTest {
     return new CommitRequest.Part(
         store.keyspace(),
         Principal.NOBODY,
-        List.of(new ReadVersion(Span.of(ORDER), 0, 0)),
+        List.of(ReadVersion.inOneShard(Span.of(ORDER), 0, 0)),
         List.of(),
         put(store, "order", "placed").writes());
   }

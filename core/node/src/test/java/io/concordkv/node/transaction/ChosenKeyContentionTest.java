@@ -40,7 +40,7 @@ final class ChosenKeyContentionTest {
             ? new CommitKey.Claim(id, keyspace, random.nextInt(1 << 16), true, Bytes.EMPTY)
             : null;
     var key = new CommitKey(plain.idempotencyKey(), CommitKey.BLOCK, claim).encode();
-    return new CommitRequest(plain.parts(), Priority.NORMAL, null, key, false, 4000);
+    return CommitRequest.withoutAge(plain.parts(), Priority.NORMAL, null, key, false, 4000);
   }
 
   private void orderUntil(int client, boolean chosen, long endNanos) {

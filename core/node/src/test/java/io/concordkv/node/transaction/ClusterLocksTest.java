@@ -19,6 +19,7 @@ import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionRank;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -40,7 +41,7 @@ final class ClusterLocksTest {
   private static TestKeyspaces open(DeadlockRule rule) {
     return new TestKeyspaces(
         NodeConfig.builder()
-            .leaders(new LeaderRules(0, RaftConfig.HIGHEST_PRIORITY, rule))
+            .leaders(new LeaderRules(0, RaftConfig.HIGHEST_PRIORITY, rule, Duration.ZERO))
             .build());
   }
 
@@ -136,11 +137,12 @@ final class ClusterLocksTest {
         .node()
         .transactions()
         .commit(
-            new CommitRequest(
+            CommitRequest.withoutAge(
                 commit.parts(), Priority.NORMAL, rank, commit.idempotencyKey(), false, 10_000),
             Reply.from(outcomes::add, _ -> {}));
     keyspaces.nodes.until("the next one has the lock", waiting::ended);
-    assertThat(outcomes).containsExactly(new CommitOutcome.Committed(rank));
+    assertThat(outcomes)
+        .containsExactly(new CommitOutcome.Committed(rank, Collections.emptySortedMap(), null));
     assertThat(waiting.failures).isEmpty();
   }
 
@@ -153,7 +155,7 @@ final class ClusterLocksTest {
     var _ = locked(keyspaces, member, null, key(a, "x"));
 
     var write = TestKeyspaces.put(a, "x", "1");
-    var missing = new ReadVersion(Span.of(Bytes.of("x")), 0, 0);
+    var missing = ReadVersion.inOneShard(Span.of(Bytes.of("x")), 0, 0);
     var checked =
         new CommitRequest.Part(
             write.keyspace(), write.user(), List.of(missing), List.of(), write.writes());

@@ -12,6 +12,7 @@ import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionRank;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -34,14 +35,18 @@ final class CommitAdmissionTest {
 
   private record Executing(CommitRequest request, Reply<CommitOutcome> reply, Runnable waits) {
     void end() {
-      reply.done(new CommitOutcome.Committed(new TransactionRank(request.priority(), 0, 0, 0)));
+      reply.done(
+          new CommitOutcome.Committed(
+              new TransactionRank(request.priority(), 0, 0, 0),
+              Collections.emptySortedMap(),
+              null));
     }
   }
 
   private static CommitRequest request(Priority priority) {
     var part = new CommitRequest.Part(2, Principal.NOBODY, List.of(), List.of(), List.of());
     var key = Bytes.wrap(new byte[CommitRequest.KEY_BYTES]);
-    return new CommitRequest(List.of(part), priority, null, key, false, 10_000);
+    return CommitRequest.withoutAge(List.of(part), priority, null, key, false, 10_000);
   }
 
   private void enter(Priority priority, int count) {

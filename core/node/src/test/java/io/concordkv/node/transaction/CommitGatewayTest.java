@@ -9,6 +9,7 @@ import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionPart;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +75,7 @@ final class CommitGatewayTest implements CommitGateway.Coordinators {
   private void commit(boolean resent) {
     var key = Bytes.wrap(new byte[CommitRequest.KEY_BYTES]);
     var request =
-        new CommitRequest(
+        CommitRequest.withoutAge(
             world.parts("a", "b"), Priority.NORMAL, null, key, resent, TIMEOUT_MILLIS);
     gateway.commit(request, world.reply(), () -> {});
   }
@@ -109,7 +110,9 @@ final class CommitGatewayTest implements CommitGateway.Coordinators {
     gateway.ended(number, new AttemptResult.Committed());
 
     assertThat(world.results)
-        .containsExactly(new CommitOutcome.Committed(attempts.getFirst().rank()));
+        .containsExactly(
+            new CommitOutcome.Committed(
+                attempts.getFirst().rank(), Collections.emptySortedMap(), null));
   }
 
   @ParameterizedTest

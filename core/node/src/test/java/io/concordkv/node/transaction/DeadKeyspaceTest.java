@@ -106,7 +106,7 @@ final class DeadKeyspaceTest {
   private TransactionId decide() {
     var parts = Stream.of(a, b, cache).map(store -> put(store, "x", "1")).toList();
     var key = new ByteWriter().u64(0).u64(1).finish();
-    var request = new CommitRequest(parts, Priority.NORMAL, null, key, false, 10_000);
+    var request = CommitRequest.withoutAge(parts, Priority.NORMAL, null, key, false, 10_000);
     node("n0").transactions().commit(request, Reply.from(outcomes::add, _ -> {}));
     nodes.until("it is decided", () -> !state(cache).records().isEmpty());
     return state(cache).records().iterator().next();

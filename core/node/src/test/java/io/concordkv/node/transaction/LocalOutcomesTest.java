@@ -54,7 +54,7 @@ final class LocalOutcomesTest {
         .node()
         .transactions()
         .commit(
-            new CommitRequest(
+            CommitRequest.withoutAge(
                 request.parts(), Priority.NORMAL, rank, request.idempotencyKey(), false, 10_000),
             Reply.from(_ -> {}, _ -> {}));
   }

@@ -65,7 +65,7 @@ final class PartPlanTest {
   }
 
   private static ReadVersion version(String key, long revision) {
-    return new ReadVersion(Span.of(Bytes.of(key)), revision, 1);
+    return ReadVersion.inOneShard(Span.of(Bytes.of(key)), revision, 1);
   }
 
   private static CommitRequest.Part part(
@@ -74,7 +74,7 @@ final class PartPlanTest {
   }
 
   private PartPlan plan(CommitRequest.Part... parts) {
-    var request = new CommitRequest(List.of(parts), Priority.NORMAL, null, KEY, false, 1000);
+    var request = CommitRequest.withoutAge(List.of(parts), Priority.NORMAL, null, KEY, false, 1000);
     return PartPlan.of(request, map, new ShardRouters());
   }
 
@@ -134,7 +134,7 @@ final class PartPlanTest {
   /// Keys that begin with a complete tag are in one shard.
   @Test
   void a_range_of_one_shard_needs_only_that_shard() {
-    var range = new ReadVersion(Span.prefix(Bytes.of("{5}")), 9, 4);
+    var range = ReadVersion.inOneShard(Span.prefix(Bytes.of("{5}")), 9, 4);
     var plan = plan(part(sharded, List.of(range), List.of()));
     assertThat(plan.parts()).extracting(TransactionPart::shard).containsExactly(shard("{5}"));
     assertThat(plan.parts().getFirst().content().compares())
@@ -152,7 +152,8 @@ final class PartPlanTest {
     assertThatThrownBy(() -> plan(part(sharded, List.of(range), List.of())))
         .hasMessageContaining("at most 128 shards, not 130: a range")
         .hasMessageContaining("keys with the same {tag} share one shard");
-    assertThatThrownBy(() -> plan(part(sharded, List.of(new ReadVersion(ALL, 5, 1)), List.of())))
+    assertThatThrownBy(
+            () -> plan(part(sharded, List.of(ReadVersion.inOneShard(ALL, 5, 1)), List.of())))
         .hasMessageContaining("needs the field `shards` of the read");
   }
 
@@ -166,7 +167,7 @@ final class PartPlanTest {
   @Test
   void a_shard_that_the_read_did_not_see_counts_as_changed() {
     var range = new ReadVersion(ALL, 0, 3, List.of(new ReadVersion.InShard(7, 5, 3)));
-    assertThat(range.in(7)).isEqualTo(new ReadVersion(ALL, 5, 3));
+    assertThat(range.in(7)).isEqualTo(ReadVersion.inOneShard(ALL, 5, 3));
     assertThat(range.in(8).count()).isEqualTo(-1);
     assertThat(version("a", 3).in(8)).isEqualTo(version("a", 3));
   }

@@ -80,7 +80,7 @@ final class ShardedBank {
   /// A commit that has read and now creates two keys which no other commit has.
   CommitRequest disjoint(long timeoutMillis) {
     var keys = List.of(Bytes.of("a" + requests), Bytes.of("b" + requests));
-    var reads = keys.stream().map(key -> new ReadVersion(Span.of(key), 0, 0)).toList();
+    var reads = keys.stream().map(key -> ReadVersion.inOneShard(Span.of(key), 0, 0)).toList();
     var puts =
         keys.stream()
             .<Operation>map(key -> new Operation.Put(key, key, 0, false, false, false))
@@ -91,6 +91,7 @@ final class ShardedBank {
 
   private CommitRequest request(CommitRequest.Part part, long timeoutMillis) {
     var key = new ByteWriter().u64(0).u64(++requests).finish();
-    return new CommitRequest(List.of(part), Priority.NORMAL, null, key, false, timeoutMillis);
+    return CommitRequest.withoutAge(
+        List.of(part), Priority.NORMAL, null, key, false, timeoutMillis);
   }
 }

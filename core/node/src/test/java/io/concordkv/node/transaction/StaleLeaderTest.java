@@ -71,7 +71,7 @@ final class StaleLeaderTest {
   @Test
   void a_commit_whose_key_may_have_expired_is_only_looked_up() {
     var write = TestKeyspaces.put(store, "k", "v");
-    var outdated = new ReadVersion(Span.of(Bytes.of("k")), 0, 0);
+    var outdated = ReadVersion.inOneShard(Span.of(Bytes.of("k")), 0, 0);
     commit(key(1, 5), write);
     commit(
         key(2, 5),

@@ -75,6 +75,6 @@ final class TestKeyspaces {
 
   CommitRequest request(CommitRequest.Part... parts) {
     var key = new ByteWriter().u64(0).u64(++requests).finish();
-    return new CommitRequest(List.of(parts), Priority.NORMAL, null, key, false, 10_000);
+    return CommitRequest.withoutAge(List.of(parts), Priority.NORMAL, null, key, false, 10_000);
   }
 }

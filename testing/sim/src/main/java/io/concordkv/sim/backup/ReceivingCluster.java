@@ -117,7 +117,7 @@ final class ReceivingCluster {
                 Node.open(
                     env,
                     config,
-                    new Bootstrap(name, "restored", urls, List.of("http://" + name)),
+                    Bootstrap.founder(name, "restored", urls, List.of("http://" + name)),
                     (self, _, _) -> network.attach(env, self))));
     env.atMark(
         STEPS.get(chance.nextInt(STEPS.size())),

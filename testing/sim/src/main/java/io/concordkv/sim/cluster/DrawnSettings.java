@@ -7,6 +7,7 @@ import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.RaftOptions;
@@ -53,7 +54,8 @@ final class DrawnSettings {
             new LeaderRules(
                 leaseDriftPercent(readLeases),
                 RaftConfig.HIGHEST_PRIORITY,
-                oneOf("deadlocks", 0, 1) == 0 ? DeadlockRule.PREVENT : DeadlockRule.DETECT))
+                oneOf("deadlocks", 0, 1) == 0 ? DeadlockRule.PREVENT : DeadlockRule.DETECT,
+                Duration.ZERO))
         .background(background())
         .build();
   }
@@ -87,7 +89,11 @@ final class DrawnSettings {
     return new MemberRules(
         stream("strict").nextInt(4) == 0,
         oneOf("maxLearners", 1, 3, 3),
-        or("promotionMargin", 4, 1, 50, 0));
+        or("promotionMargin", 4, 1, 50, 0),
+        MemberRules.REPLACE_AFTER,
+        BalancingStrategy.LOAD,
+        0,
+        true);
   }
 
   /// Limits that make snapshots slow, and scrubs frequent enough to complete within a run.

@@ -219,7 +219,8 @@ public final class SimCluster {
     var url = "http://" + node.name + ":2379";
     var all = new TreeMap<>(members);
     all.put(node.name, List.of(url(node)));
-    var bootstrap = new Bootstrap(node.name, "sim", all, List.of(url), node.founder, node.joins);
+    var bootstrap =
+        new Bootstrap(node.name, "sim", all, List.of(url), node.founder, node.joins, false);
     env.loop()
         .post(() -> {
           node.node =

@@ -122,7 +122,7 @@ public final class KeyspaceClients {
     if (kind < 4 || keyspaces.isEmpty()) {
       if (own < MAX_KEYSPACES) {
         int replicas = spared > 0 ? 0 : chance.nextInt(4);
-        var settings = new KeyspaceSettings(replicas, 0, 4 << 10, false);
+        var settings = KeyspaceSettings.DEFAULT.withReplicas(replicas).withFlushBytes(4 << 10);
         create(node, settings, ignored);
       }
       return;

@@ -70,7 +70,7 @@ final class AuthRules {
       case AuthChange.GrantRole(var name, var role) -> grantRole(name, role);
       case AuthChange.RevokeRole(var name, var role) -> revokeRole(name, role);
       case AuthChange.AddRole(var name) ->
-          roles.putIfAbsent(name, new AuthRole(name, List.of())) == null
+          roles.putIfAbsent(name, AuthRole.unsharded(name, List.of())) == null
               ? changed()
               : refused(ErrorCode.ROLE_EXISTS);
       case AuthChange.DeleteRole(var name) -> deleteRole(name);
@@ -78,10 +78,10 @@ final class AuthRules {
       case AuthChange.RevokePermission(var name, var span) -> revoke(name, span);
       case AuthChange.ResetRoot(var password) -> {
         users.replaceAll((name, user) ->
-            new AuthUser(name, user.password(), user.passwordless(), user.roles(), next));
+            AuthUser.withoutLogins(name, user.password(), user.passwordless(), user.roles(), next));
         users.put(
             AuthUser.ROOT,
-            new AuthUser(AuthUser.ROOT, password, false, List.of(AuthRole.ROOT), next));
+            AuthUser.withoutLogins(AuthUser.ROOT, password, false, List.of(AuthRole.ROOT), next));
         yield new Changed(new AuthState(true, next, next, users, roles), null);
       }
       case AuthChange.OfSharded _, AuthChange.OfExternal _ ->
@@ -112,7 +112,8 @@ final class AuthRules {
   }
 
   private Changed addUser(AuthChange.AddUser add) {
-    var user = new AuthUser(add.name(), add.password(), add.passwordless(), List.of(), next);
+    var user =
+        AuthUser.withoutLogins(add.name(), add.password(), add.passwordless(), List.of(), next);
     return users.putIfAbsent(add.name(), user) == null ? changed() : refused(ErrorCode.USER_EXISTS);
   }
 
@@ -123,14 +124,15 @@ final class AuthRules {
       return refused(ErrorCode.USER_NOT_FOUND);
     }
     var kept = user.passwordless() ? PasswordHash.NONE : password;
-    users.put(name, new AuthUser(name, kept, user.passwordless(), user.roles(), next));
+    users.put(name, AuthUser.withoutLogins(name, kept, user.passwordless(), user.roles(), next));
     return changed();
   }
 
   private void hold(AuthUser user, List<String> held) {
     users.put(
         user.name(),
-        new AuthUser(user.name(), user.password(), user.passwordless(), held, user.since()));
+        AuthUser.withoutLogins(
+            user.name(), user.password(), user.passwordless(), held, user.since()));
   }
 
   private Changed grantRole(String name, String role) {
@@ -191,7 +193,7 @@ final class AuthRules {
       all.add(permission);
       all.sort(Comparator.comparing(each -> each.span().key()));
     }
-    roles.put(name, new AuthRole(name, all));
+    roles.put(name, AuthRole.unsharded(name, all));
     return changed();
   }
 
@@ -204,7 +206,7 @@ final class AuthRules {
     if (!rest.removeIf(each -> each.span().equals(span))) {
       return refused(ErrorCode.PERMISSION_NOT_GRANTED);
     }
-    roles.put(name, new AuthRole(name, rest));
+    roles.put(name, AuthRole.unsharded(name, rest));
     return changed();
   }
 }

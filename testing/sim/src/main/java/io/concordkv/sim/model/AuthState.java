@@ -38,7 +38,7 @@ public record AuthState(
   }
 
   public AuthCopy copy() {
-    return new AuthCopy(
+    return AuthCopy.withoutDeletions(
         enabled, revision, List.copyOf(users.values()), List.copyOf(roles.values()));
   }
 

@@ -53,7 +53,11 @@ final class KeyspaceLoss {
     // Damage to a single copy would lose acknowledged writes.
     int replicas = field.swarm.replicatesEverywhere() ? 0 : 1 + chance.nextInt(4) / 3;
     // A keyspace that allows transactions only later coordinates them, despite its few copies.
-    var settings = new KeyspaceSettings(replicas, 0, 4 << 10, chance.nextInt(4) == 0);
+    var settings =
+        KeyspaceSettings.DEFAULT
+            .withReplicas(replicas)
+            .withFlushBytes(4 << 10)
+            .withTransactions(chance.nextInt(4) == 0);
     Reply<ShardMap> created = Reply.from(_ -> allow(node), _ -> {});
     if (field.swarm.has(SwarmToggle.SHARDS)) {
       var by = Partitioning.hashed(HashInput.KEY, 0);

@@ -82,7 +82,7 @@ final class KeyWriters {
       open.add(key);
       node.transactions()
           .commit(
-              new CommitRequest(List.of(part), Priority.NORMAL, null, id, false, 2000),
+              CommitRequest.withoutAge(List.of(part), Priority.NORMAL, null, id, false, 2000),
               Reply.ofCluster(
                   outcome -> end.accept(outcome instanceof CommitOutcome.Committed),
                   _ -> end.accept(false)));

@@ -25,7 +25,8 @@ import java.util.random.RandomGenerator;
 /// Sends commands with random options to one cluster, and tells the checks about their effects.
 final class SiteOperator {
   private static final List<String> NAMES = List.of("default", "a", "wide");
-  private static final KeyspaceSettings SETTINGS = new KeyspaceSettings(0, 0, 32 << 10, true);
+  private static final KeyspaceSettings SETTINGS =
+      KeyspaceSettings.DEFAULT.withFlushBytes(32 << 10).withTransactions(true);
   private static final int MAX_SHARDS = 3;
 
   final OperatedCluster cluster;

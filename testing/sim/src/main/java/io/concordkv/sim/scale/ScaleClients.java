@@ -85,7 +85,7 @@ final class ScaleClients {
         new CommitRequest.Part(cluster.keyspace(), Principal.NOBODY, List.of(), List.of(), writes);
     var idempotencyKey = new byte[CommitRequest.KEY_BYTES];
     chance.nextBytes(idempotencyKey);
-    return new CommitRequest(
+    return CommitRequest.withoutAge(
         List.of(part), Priority.NORMAL, null, Bytes.wrap(idempotencyKey), false, COMMIT_MILLIS);
   }
 

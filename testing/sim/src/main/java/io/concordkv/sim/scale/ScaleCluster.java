@@ -64,7 +64,7 @@ final class ScaleCluster {
     }
     for (var name : members.keySet()) {
       var env = simulation.env(name);
-      var bootstrap = new Bootstrap(name, "sim", members, List.of("http://" + name + ":2379"));
+      var bootstrap = Bootstrap.founder(name, "sim", members, List.of("http://" + name + ":2379"));
       envs.add(env);
       env.loop()
           .post(() ->

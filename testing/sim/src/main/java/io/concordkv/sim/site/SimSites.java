@@ -80,7 +80,10 @@ public final class SimSites {
     }
     repeat(() -> map().nodes().size() == cluster.nodes().size(), () -> {});
     if (swarm.has(SwarmToggle.KEYSPACES)) {
-      var settings = new KeyspaceSettings(swarm.replicatesEverywhere() ? 0 : 3, 0, 4 << 10, false);
+      var settings =
+          KeyspaceSettings.DEFAULT
+              .withReplicas(swarm.replicatesEverywhere() ? 0 : 3)
+              .withFlushBytes(4 << 10);
       var policy = somePolicy();
       repeat(
           () -> map().keyspace("stretched") != null,

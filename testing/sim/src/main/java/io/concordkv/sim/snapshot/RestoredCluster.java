@@ -303,7 +303,7 @@ final class RestoredCluster {
   }
 
   private Bootstrap bootstrap(Founder founder) {
-    return new Bootstrap(founder.name, "restored", urls, List.of("http://" + founder.name));
+    return Bootstrap.founder(founder.name, "restored", urls, List.of("http://" + founder.name));
   }
 
   private Node open(SimEnv env, Founder founder) {

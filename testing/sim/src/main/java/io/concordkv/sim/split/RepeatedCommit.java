@@ -41,7 +41,7 @@ final class RepeatedCommit {
     var writes = keys.stream().<Operation>map(key -> GrowingKeyspace.put(key, 0)).toList();
     var part = new CommitRequest.Part(keyspaceId, Principal.CLUSTER, List.of(), List.of(), writes);
     request =
-        new CommitRequest(
+        CommitRequest.withoutAge(
             List.of(part),
             Priority.NORMAL,
             null,
@@ -59,7 +59,7 @@ final class RepeatedCommit {
       // Each run of a block is a new commit.
       var random = new ByteWriter().u64(keyspace.chance.nextLong()).u64(-1).finish();
       var key = new CommitKey(random, CommitKey.BLOCK, claim).encode();
-      request = new CommitRequest(request.parts(), Priority.NORMAL, null, key, false, 1500);
+      request = CommitRequest.withoutAge(request.parts(), Priority.NORMAL, null, key, false, 1500);
     }
     Runnable again = () -> keyspace.later(2000, () -> send(times - 1));
     node.transactions()

@@ -70,7 +70,12 @@ public final class SplitWorkload {
     usersChange = swarm.has(SwarmToggle.USERS);
     snapshots = new SnapshotAudit(keyspace, commits);
     int replicas = swarm.replicatesEverywhere() ? 0 : keyspace.chance.nextInt(4);
-    settings = new KeyspaceSettings(replicas, 1 << 20, 4 << 10, true);
+    settings =
+        KeyspaceSettings.DEFAULT
+            .withReplicas(replicas)
+            .withQuotaBytes(1 << 20)
+            .withFlushBytes(4 << 10)
+            .withTransactions(true);
   }
 
   public void start() {

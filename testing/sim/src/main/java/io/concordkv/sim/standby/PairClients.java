@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
 final class PairClients {
   static final List<String> WHOLE = List.of("default", "a", "b");
   static final String SHARDED = "sharded";
-  static final KeyspaceSettings SETTINGS = new KeyspaceSettings(0, 0, 32 << 10, true);
+  static final KeyspaceSettings SETTINGS =
+      KeyspaceSettings.DEFAULT.withFlushBytes(32 << 10).withTransactions(true);
 
   private static final String TRANSIENT = "transient";
   private static final int LEASE_SECONDS = 4;
@@ -250,7 +251,7 @@ final class PairClients {
                   .toList();
           node.transactions()
               .commit(
-                  new CommitRequest(parts, Priority.NORMAL, null, key, attempt > 0, 2000),
+                  CommitRequest.withoutAge(parts, Priority.NORMAL, null, key, attempt > 0, 2000),
                   served(
                       node,
                       (outcome, generation) -> {

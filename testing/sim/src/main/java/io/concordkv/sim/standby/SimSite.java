@@ -129,7 +129,7 @@ public final class SimSite {
     env.loop()
         .post(() -> {
           var bootstrap =
-              new Bootstrap(member, token, members, List.of("http://" + member + ":2379"));
+              Bootstrap.founder(member, token, members, List.of("http://" + member + ":2379"));
           var node = Node.open(env, config, bootstrap, (id, _, _) -> network.attach(env, id));
           var peers = new TreeMap<String, ClusterLink>();
           if (!equals(other)) {

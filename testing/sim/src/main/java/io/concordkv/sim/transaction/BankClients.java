@@ -110,7 +110,11 @@ public final class BankClients {
     var node = someNode();
     var banks = node == null ? new TreeMap<Long, Integer>() : banks(map(node));
     if (node != null && banks.size() < keyspaces) {
-      var settings = new KeyspaceSettings(everywhere ? 0 : chance.nextInt(4), 0, 4 << 10, true);
+      var settings =
+          KeyspaceSettings.DEFAULT
+              .withReplicas(everywhere ? 0 : chance.nextInt(4))
+              .withFlushBytes(4 << 10)
+              .withTransactions(true);
       Reply<ShardMap> ignored = Reply.from(_ -> {}, _ -> {});
       node.keyspaces().create(PREFIX + chance.nextInt(keyspaces), settings, ignored);
     }

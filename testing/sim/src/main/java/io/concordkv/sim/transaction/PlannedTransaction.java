@@ -161,7 +161,7 @@ final class PlannedTransaction {
     var priority = locks == null ? Priority.NORMAL : locks.priority;
     var rank = locks == null ? null : locks.rank;
     var request =
-        new CommitRequest(parts, priority, rank, idempotencyKey, sent > 0, TIMEOUT_MILLIS);
+        CommitRequest.withoutAge(parts, priority, rank, idempotencyKey, sent > 0, TIMEOUT_MILLIS);
     sent++;
     return request;
   }
@@ -186,7 +186,7 @@ final class PlannedTransaction {
       var span = Span.of(Bytes.of(key.key()));
       var read = reads.get(key);
       if (read != null && validates) {
-        versions.add(new ReadVersion(span, read.revision, read.revision == 0 ? 0 : 1));
+        versions.add(ReadVersion.inOneShard(span, read.revision, read.revision == 0 ? 0 : 1));
       } else if (read != null) {
         compares.add(
             new Compare(

@@ -48,12 +48,12 @@ class RetentionCheckTest {
 
   @Test
   void the_last_revisions_stay() {
-    compact(new HistoryRetention.Revisions(4), 9.5, 6);
+    compact(HistoryRetention.Revisions.withDefaultInterval(4), 9.5, 6);
   }
 
   @Test
   void a_compaction_of_the_last_revisions_is_noticed() {
-    broken(new HistoryRetention.Revisions(4), 9.5, 7);
+    broken(HistoryRetention.Revisions.withDefaultInterval(4), 9.5, 7);
   }
 
   @Test

@@ -87,7 +87,7 @@ class UserCheckTest {
   @Test
   void a_session_ends_with_the_password() {
     enable();
-    long login = change(new AuthChange.Login("alice", Bytes.EMPTY));
+    long login = change(new AuthChange.Login("alice", Bytes.EMPTY, 0));
     var session = new Identity("alice", login);
     check.answered(new Ask(session, login), READ);
     long changed = change(new AuthChange.ChangePassword("alice", PasswordHash.NONE));

@@ -126,7 +126,9 @@ class WriteCheckTest {
   @Test
   void a_refused_compaction_may_equal_an_earlier_automatic_one() {
     var automatic = new PlantedLog();
-    var retention = new RetentionCheck(automatic.replay(), new HistoryRetention.Revisions(1), 0);
+    var retention =
+        new RetentionCheck(
+            automatic.replay(), HistoryRetention.Revisions.withDefaultInterval(1), 0);
     var check = new WriteCheck(automatic.replay(), retention);
     for (var value : List.of("1", "2")) {
       check.ask(put("a", value), MEMBER);

@@ -43,7 +43,8 @@ class TransactionModelTest {
 
   private StepResult decide(TransactionId transaction, boolean resent, String compared) {
     return apply(
-        new Command.Decide(transaction, List.of(2L), KEY, resent, false, part(compared, "d")));
+        new Command.Decide(
+            transaction, List.of(2L), KEY, resent, false, part(compared, "d"), false));
   }
 
   private StepResult apply(Command.TransactionStep step) {

@@ -137,7 +137,7 @@ class PartialRestoreProperty {
             .node()
             .transactions()
             .commit(
-                new CommitRequest(parts, Priority.NORMAL, null, Bytes.of(key), false, 5000),
+                CommitRequest.withoutAge(parts, Priority.NORMAL, null, Bytes.of(key), false, 5000),
                 Reply.from(_ -> acknowledgedMillis.put(key, source.nowMillis()), _ -> {}));
         simulation.runFor(Duration.ofMillis(gen.between(1, 6)));
       }

@@ -75,7 +75,7 @@ final class FilesCheckTest {
                 _ -> false));
     var members = new TreeMap<String, List<String>>();
     members.put("n", List.of("http://n:2380"));
-    var bootstrap = new Bootstrap("n", "sim", members, List.of("http://n:2379"));
+    var bootstrap = Bootstrap.founder("n", "sim", members, List.of("http://n:2379"));
     running
         .env
         .loop()

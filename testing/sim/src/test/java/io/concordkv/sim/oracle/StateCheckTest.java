@@ -93,7 +93,7 @@ class StateCheckTest {
     env = opened;
     var members = new TreeMap<String, List<String>>();
     members.put(NAME, List.of("http://n:2380"));
-    var bootstrap = new Bootstrap(NAME, "sim", members, List.of("http://n:2379"));
+    var bootstrap = Bootstrap.founder(NAME, "sim", members, List.of("http://n:2379"));
     opened
         .loop()
         .post(() ->

@@ -155,7 +155,7 @@ final class RecoveringCluster {
 
   /// Creates a keyspace with a replica on each member, in a shard of its own.
   void createKeyspace() {
-    var settings = new KeyspaceSettings(0, 0, 4 << 10, false);
+    var settings = KeyspaceSettings.DEFAULT.withFlushBytes(4 << 10);
     Objects.requireNonNull(leader.up())
         .keyspaces()
         .create("tenant", settings, Reply.from(_ -> {}, _ -> {}));

@@ -175,7 +175,13 @@ class ClusterCopyTest {
     var nothing = new Operation.GuardedCommit(List.of(), List.of(), List.of());
     var decide =
         new Command.Decide(
-            new TransactionId(1, 1, 1), List.of(dropped), Bytes.EMPTY, false, false, nothing);
+            new TransactionId(1, 1, 1),
+            List.of(dropped),
+            Bytes.EMPTY,
+            false,
+            false,
+            nothing,
+            false);
     assertThat(node(east).defaultShard().steps().propose(decide, Principal.CLUSTER, _ -> {}))
         .isNull();
     sites.pass(5);
@@ -363,7 +369,8 @@ class ClusterCopyTest {
             .map(id -> new CommitRequest.Part(id, Principal.NOBODY, List.of(), List.of(), put))
             .toList();
     var request =
-        new CommitRequest(parts, Priority.NORMAL, null, Bytes.of("0123456789abcdef"), false, 5000);
+        CommitRequest.withoutAge(
+            parts, Priority.NORMAL, null, Bytes.of("0123456789abcdef"), false, 5000);
     sites.<CommitOutcome>ask(reply -> node(east).transactions().commit(request, reply));
     sites.pass(3);
   }

@@ -107,7 +107,7 @@ class PromotionCrashTest {
                   new CommitRequest.Part(id, Principal.NOBODY, List.of(), List.of(), List.of(put)))
               .toList();
       var key = Bytes.of("0123456789abcdef");
-      var request = new CommitRequest(parts, Priority.NORMAL, null, key, false, 2000);
+      var request = CommitRequest.withoutAge(parts, Priority.NORMAL, null, key, false, 2000);
       CommitOutcome outcome = sites.ask(reply -> node(east).transactions().commit(request, reply));
       assertThat(outcome).isInstanceOf(CommitOutcome.Committed.class);
       // The participant's log hangs before it stores the outcome.

@@ -59,7 +59,7 @@ final class RestoredSiteTest {
     var env = sites.simulation.env("north0");
     SnapshotRestoration.place(env.files(), "snapshots/saved", "state");
     var members = new TreeMap<>(Map.of("north0", List.of("http://north0:2380")));
-    var bootstrap = new Bootstrap("north0", "north", members, List.of());
+    var bootstrap = Bootstrap.founder("north0", "north", members, List.of());
     sites.<SnapshotRestoration.Done>call(done ->
         env.loop()
             .post(

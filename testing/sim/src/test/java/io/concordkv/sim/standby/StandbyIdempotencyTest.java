@@ -48,7 +48,8 @@ final class StandbyIdempotencyTest {
     var part =
         new CommitRequest.Part(id, Principal.NOBODY, List.of(), List.of(), List.of(put("commit")));
     var request =
-        new CommitRequest(List.of(part), Priority.NORMAL, null, commitKey(minute), resent, 2000);
+        CommitRequest.withoutAge(
+            List.of(part), Priority.NORMAL, null, commitKey(minute), resent, 2000);
     sites.<CommitOutcome>ask(reply -> node(site).transactions().commit(request, reply));
     var key = IdempotencyKey.parse(Bytes.of("put-" + minute), IdempotencyKey.FIRST);
     var caller = AsUser.caller(Caller.NOBODY.credentials(), key);
