@@ -67,11 +67,7 @@ final class KeyspaceRemoval {
     /// The reason against the deletion; null: there is none. Asks for newer findings.
     @Nullable ConcordException obstacle() {
       check.ask(isOlderThan(ANSWER));
-      var found = check.obstacle(isOlderThan(PATIENCE));
-      // A leader of an older release responds to no inquiry, but it reports its commits.
-      return found == null && !map.hasTransactions() && hasCommits(map, keyspace.id())
-          ? new ConcordException(ErrorCode.KEYSPACE_HAS_COMMITS)
-          : found;
+      return check.obstacle(isOlderThan(PATIENCE));
     }
   }
 
@@ -129,13 +125,6 @@ final class KeyspaceRemoval {
     } else {
       reply.failed(obstacle);
     }
-  }
-
-  /// Whether the keyspace reports transactions that others must still apply.
-  private boolean hasCommits(ShardMap map, int id) {
-    return map.shardsOf(id).stream()
-        .map(shard -> survey.reports().replica(shard.id()))
-        .anyMatch(replica -> replica != null && replica.commits() > 0);
   }
 
   private void delete(int id, Reply<ShardMap> reply) {

@@ -16,6 +16,7 @@ import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.members.UserReplication;
+import io.concordkv.node.protocol.ClusterFeature;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -132,6 +133,18 @@ public record CopyContext(
           CopyErrors.of(
               ErrorCode.TIMEOUT, "the command is still running in the cluster. Check its status"));
     }
+  }
+
+  /// Runs `task` once the cluster has its ids, or fails `reply`. A new cluster stores them by
+  /// itself, and gets `patience` for that. Data stored by format 5 or earlier needs the
+  /// finalization first.
+  public void whenIdsKnown(Duration patience, Completion<?> reply, Runnable task) {
+    keyspaces
+        .levels()
+        .await(
+            ClusterFeature.HISTORIES,
+            () -> when(() -> ids().isKnown(), patience, reply, task),
+            reply::failed);
   }
 
   /// The least position and revision after a promotion that begins now: the time in microseconds.

@@ -24,7 +24,6 @@ import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.journal.RestorePreview;
 import io.concordkv.node.journal.TrialItems;
-import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.txn.TransactionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,16 +105,7 @@ final class DestinationCalls {
       return open;
     }
     // A new cluster is about to store the ids that the trial and the protection need.
-    return () ->
-        context
-            .keyspaces()
-            .levels()
-            .await(
-                ClusterFeature.HISTORIES,
-                () ->
-                    context.when(
-                        () -> context.ids().isKnown(), ClusterCall.OPEN.timeout(), reply, open),
-                reply::failed);
+    return () -> context.whenIdsKnown(ClusterCall.OPEN.timeout(), reply, open);
   }
 
   private void open(

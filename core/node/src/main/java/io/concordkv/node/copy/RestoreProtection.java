@@ -118,7 +118,7 @@ final class RestoreProtection {
                 error.code() != ErrorCode.TIMEOUT
                     ? error
                     : DestinationCalls.refusal(
-                        "the current users of the keyspace are unknown: it has no leader, or one of an older release. Repair that, or accept the users of the backup with --users=saved")));
+                        "the current users of the keyspace are unknown: it has no leader. Repair that, or accept the users of the backup with --users=saved")));
   }
 
   /// Replies who would have access to a restored keyspace. Fails as [#check] does, and if a

@@ -153,14 +153,7 @@ public final class SourceCalls {
                 out.list(tables.mapChangeMillis(), ByteWriter::u64);
               }));
         };
-    return () ->
-        context
-            .keyspaces()
-            .levels()
-            .await(
-                ClusterFeature.HISTORIES,
-                () -> context.when(() -> context.ids().isKnown(), ID_PATIENCE, reply, answer),
-                reply::failed);
+    return () -> context.whenIdsKnown(ID_PATIENCE, reply, answer);
   }
 
   private Runnable contentHash(ByteReader in, Completion<Bytes> reply) {

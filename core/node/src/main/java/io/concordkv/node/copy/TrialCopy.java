@@ -23,11 +23,10 @@ record TrialCopy(CopyContext context) {
     return "default~trial-" + context.copies().destination().task();
   }
 
-  /// Creates it, unless `default` may already have staged items, or an older member would skip it.
+  /// Creates the keyspace of the trial, unless `default` may already have staged items.
   void create(ShardMapDraft draft) {
     var map = draft.map();
     if (context.copies().destination().plan() == null
-        || !context.ids().isKnown()
         || map.keyspace(name()) != null
         || context.copies().shards().values().stream().anyMatch(TrialCopy::isDefault)) {
       return;

@@ -108,7 +108,7 @@ final class CutRequests {
     return new ConcordException(
         code,
         ("%s: %s did not respond in time. Check that it has a leader (`concord shard list`) and no"
-                + " blocked transaction (`concord transaction list`), and that no member is overloaded or runs an older release")
+                + " blocked transaction (`concord transaction list`), and that no member is overloaded")
             .formatted(code.message(), obstacle == 0 ? "a shard" : "shard " + obstacle));
   }
 

@@ -22,7 +22,8 @@ public record LoadReport(long version, List<Replica> replicas, int priority, Lis
   /// @param leads whether it leads the group
   /// @param bytes the stored data
   /// @param entries the number of applied log entries since the start of the shard
-  /// @param commits the number of committed transactions that other shards have still to apply
+  /// @param commits the number of committed transactions that other shards have still to apply.
+  ///   Only members of 1.2 read it
   /// @param voters the nodes whose votes the group may need, as far as the replica knows
   /// @param reads the number of reads since the replica started
   public record Replica(

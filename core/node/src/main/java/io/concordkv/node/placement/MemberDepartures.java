@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// after an older one, the shard may have moved to the leaving member. A shard that has never had a
 /// leader needs its founders.
 public final class MemberDepartures {
-  /// A new leader waits this long for the reports of all nodes. A node without a report runs an
-  /// older release.
+  /// A new leader waits this long for the reports of all nodes. Afterwards, a node that is
+  /// connected but does not report no longer delays a removal.
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
   /// What a shard needs of the leaving members.
@@ -159,7 +159,7 @@ public final class MemberDepartures {
         });
   }
 
-  /// Whether a running member has replicas. One that runs an older release does not tell.
+  /// Whether a running member has reported, and has replicas or is about to get one.
   private boolean hasReplicas(long node) {
     return members.contains(node)
         && alive.test(node)

@@ -1,6 +1,5 @@
 package io.concordkv.node.standby;
 
-import io.concordkv.base.ErrorCode;
 import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.node.cluster.ShardMap;
@@ -22,7 +21,7 @@ final class CloneCheck {
   enum Verdict {
     ORIGINAL,
     CLONE,
-    /// A member runs an older release, or the leader has changed.
+    /// This cluster's leader has changed, or has not responded.
     UNKNOWN
   }
 
@@ -97,15 +96,7 @@ final class CloneCheck {
   /// Checks on any member. Fails if one of the clusters cannot call the other.
   void ask(Completion<Verdict> reply) {
     Completion<Verdict> lenient = Completion.of(reply::done, _ -> reply.done(Verdict.UNKNOWN));
-    askLeader(
-        lenient.after(own ->
-            askPeer(
-                true,
-                Completion.of(
-                    seen -> judge(own, seen, lenient),
-                    error ->
-                        (error.code() == ErrorCode.BAD_JOURNAL_CALL ? lenient : reply)
-                            .failed(error)))));
+    askLeader(lenient.after(own -> askPeer(true, reply.after(seen -> judge(own, seen, lenient)))));
   }
 
   private void judge(long own, long seen, Completion<Verdict> reply) {

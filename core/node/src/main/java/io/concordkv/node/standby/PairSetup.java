@@ -32,6 +32,9 @@ final class PairSetup {
   private static final Duration LONGEST_FENCE = Duration.ofHours(1);
   private static final Duration RETRY = Duration.ofSeconds(2);
 
+  /// Time limit for a new cluster to store its ids.
+  private static final Duration ID_PATIENCE = Duration.ofSeconds(3);
+
   private final ClusterJournals journals;
   private final CopyContext context;
   private final ClusterCopies copies;
@@ -109,27 +112,24 @@ final class PairSetup {
     boolean discard = consents.contains(Consent.DISCARD);
     checkFollower(discard);
     var link = watch.link(peer);
-    PeerFacts.ask(
-        link,
+    Completion<PeerFacts> asked =
         reply.after(primary ->
             CallPayloads.attempt(
                 reply,
                 () -> {
                   checkPrimary(peer, primary, consents);
                   join(peer, primary, fence, discard, reply);
-                })));
-  }
-
-  private boolean haveIds(PeerFacts other) {
-    return other.ids().isKnown() && context.ids().isKnown();
+                }));
+    context.whenIdsKnown(ID_PATIENCE, reply, () -> PeerFacts.ask(link, asked));
   }
 
   private void checkPrimary(String peer, PeerFacts primary, Set<Consent> consents) {
     require(
-        haveIds(primary) || primary.clusterId() != context.clusterId(),
-        "a cluster cannot follow itself. Two clusters with equal ids can be paired once all their members run this release");
+        primary.ids().isKnown(),
+        peer
+            + " has not stored its ids yet. If it is a new cluster, try again. After an upgrade, run `concord upgrade finalize` there");
     require(
-        !haveIds(primary) || primary.ids().founding() != context.ids().founding(),
+        primary.ids().founding() != context.ids().founding(),
         "a cluster cannot follow itself, or a copy of its data directories. Check --peer-cluster");
     require(
         !primary.copy().encrypted()
@@ -141,15 +141,13 @@ final class PairSetup {
         primary.authenticates()
             || !context.shards().cluster().auth().enabled()
             || consents.contains(Consent.OPEN),
-        "this cluster has authentication, which the copy would turn off: %s has none%s. Enable it there, or give --allow-open"
-            .formatted(
-                peer,
-                primary.ids().isKnown() ? "" : ", or runs a release that does not report it"));
+        "this cluster has authentication, which the copy would turn off: %s has none. Enable it there, or give --allow-open"
+            .formatted(peer));
   }
 
   private void join(
       String peer, PeerFacts primary, Duration fence, boolean discard, Completion<Boolean> reply) {
-    long self = haveIds(primary) ? context.ids().founding() : context.clusterId();
+    long self = context.ids().founding();
     watch
         .link(peer)
         .call(
@@ -180,16 +178,12 @@ final class PairSetup {
 
   /// If this command is lost, the first base of the default shard has the same effect.
   private void endHistories(Runnable then) {
-    if (context.ids().isKnown()) {
-      context
-          .shards()
-          .submit(
-              new HistoryChange.Adopt(context.ids().renewAll(context.stamp())),
-              then,
-              _ -> then.run());
-    } else {
-      then.run();
-    }
+    context
+        .shards()
+        .submit(
+            new HistoryChange.Adopt(context.ids().renewAll(context.stamp())),
+            then,
+            _ -> then.run());
   }
 
   private void checkFollower(boolean discard) {
@@ -211,7 +205,8 @@ final class PairSetup {
   }
 
   /// A primary calls only the clusters in its own settings, so it looks for the caller among them.
-  /// That gives its founding id, or its cluster id while one of the two has no ids.
+  /// The caller sends its founding id. One of release 1.2 sends its cluster id while one of the two
+  /// clusters has no ids.
   private Runnable attach(ByteReader in, Completion<Bytes> reply) {
     long standby = in.u64();
     long generation = in.varint();

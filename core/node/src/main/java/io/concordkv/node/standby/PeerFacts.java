@@ -1,7 +1,6 @@
 package io.concordkv.node.standby;
 
 import io.concordkv.backup.journal.HistoryIds;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.base.wiring.Completion;
@@ -15,10 +14,10 @@ import io.concordkv.node.journal.PairState;
 import io.concordkv.node.journal.PeerNotes;
 import java.util.List;
 
-/// The state of a cluster as its peer cluster reads it. An older release tells only `copy`.
+/// The state of a cluster as its peer cluster reads it.
 ///
 /// @param notes about its own peer
-/// @param authenticates whether it is known to ask for logins
+/// @param authenticates whether it asks for logins
 /// @param scheduled whether it has a backup schedule
 /// @param written whether it ever had a key, or has a second keyspace
 record PeerFacts(
@@ -46,23 +45,7 @@ record PeerFacts(
   }
 
   static void ask(ClusterLink link, Completion<PeerFacts> reply) {
-    link.call(
-        ClusterCall.PAIR_FACTS,
-        _ -> {},
-        PeerFacts::read,
-        Completion.of(
-            reply::done,
-            error -> {
-              if (error.code() == ErrorCode.BAD_JOURNAL_CALL) {
-                link.describe(
-                    reply.after(old ->
-                        reply.done(
-                            new PeerFacts(
-                                old, HistoryIds.NONE, PeerNotes.NONE, false, false, true))));
-              } else {
-                reply.failed(error);
-              }
-            }));
+    link.call(ClusterCall.PAIR_FACTS, _ -> {}, PeerFacts::read, reply);
   }
 
   PairState pair() {

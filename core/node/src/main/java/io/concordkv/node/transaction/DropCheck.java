@@ -48,7 +48,7 @@ public final class DropCheck {
             .filter(each -> order.compare(each.id(), keyspace.id()) < 0)
             .flatMap(each -> shards(closed, each))
             .toList();
-    // If no keyspace has transactions, none begins, and members may not know the entry of a fence.
+    // If no keyspace has transactions, none begins, so no fence is needed.
     poll = polls.begin(closed.hasTransactions() ? closed.version() : 0, own);
   }
 

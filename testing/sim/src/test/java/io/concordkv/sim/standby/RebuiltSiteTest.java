@@ -6,9 +6,12 @@ import static io.concordkv.sim.standby.TwoSites.serves;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.codec.ByteReader;
+import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
@@ -17,6 +20,9 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.copy.CopyFacts;
+import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.Standby.Consent;
 import java.time.Duration;
@@ -203,20 +209,34 @@ class RebuiltSiteTest {
   }
 
   @Test
-  void a_pair_of_an_older_release_adopts_its_ids() {
-    east.tamper =
-        link ->
-            (call, request, reply) ->
-                link.send(
-                    call, call == ClusterCall.PAIR_FACTS ? Bytes.of("unknown") : request, reply);
+  void a_primary_without_ids_is_refused_until_it_has_them() {
+    east.tamper = RebuiltSiteTest::withoutIds;
     west.tamper = east.tamper;
-    sites.follow(west, 3);
-    var copies = node(east).defaultShard().stateMachine().copies();
-    assertThat(copies.peer().founding()).isZero();
+    assertThatThrownBy(() -> sites.follow(west, 3))
+        .hasMessageContaining("concord upgrade finalize");
+    assertThat(node(east).defaultShard().stateMachine().copies().pair().role())
+        .isEqualTo(PairRole.ALONE);
     east.tamper = link -> link;
     west.tamper = east.tamper;
+    sites.follow(west, 3);
     sites.pass(3);
-    assertThat(copies.peer().founding()).isEqualTo(ids(west).founding());
     assertThat(ids(west).lineage()).isEqualTo(ids(east).lineage());
+  }
+
+  /// Removes the ids from the facts that a cluster tells its peer.
+  private static ClusterLink withoutIds(ClusterLink link) {
+    return (call, request, reply) ->
+        link.send(
+            call,
+            request,
+            call != ClusterCall.PAIR_FACTS
+                ? reply
+                : reply.after(facts -> {
+                  var in = new ByteReader(facts);
+                  var out = new ByteWriter();
+                  CopyFacts.read(in).write(out);
+                  var _ = HistoryIds.read(in);
+                  reply.done(HistoryIds.NONE.write(out).finish().plus(in.rest()));
+                }));
   }
 }
