@@ -46,7 +46,7 @@ public interface EtcdStore {
   /// `physical`: the reply waits until this node has deleted the compacted revisions.
   void compact(long revision, boolean physical, Reply<Answer<Result>> reply);
 
-  /// `id` 0: the node chooses an id.
+  /// Grants a lease. If `id` is 0, the node chooses one.
   void grantLease(long id, long ttlSeconds, Reply<Answer<Result>> reply);
 
   /// The granted TTL, or 0 if there is no such lease.
@@ -82,7 +82,8 @@ public interface EtcdStore {
   /// The checksum of all data that this member stores.
   void hash(Reply<Answer<Integer>> reply);
 
-  /// The checksum of the keyspace up to `revision` (0: the latest). It is equal on all members.
+  /// The checksum of the keyspace up to `revision`, or up to the latest one if that is 0. It is
+  /// equal on all members.
   void hashKeyspace(long revision, Reply<Answer<KeyspaceHash>> reply);
 
   /// Frees the disk space of compacted revisions at this member, and responds afterwards. A store
@@ -91,12 +92,13 @@ public interface EtcdStore {
     reply.done(true);
   }
 
-  /// An upper bound for the create revisions of all deleted keys; 0: unknown. On the loop.
+  /// An upper bound for the create revisions of all deleted keys, or 0 if it is unknown. On the
+  /// loop.
   default long deletedCreateRevision() {
     return 0;
   }
 
-  /// The storage quota of this member; 0: none. On the loop.
+  /// The storage quota of this member, or 0 if it has none. On the loop.
   long quotaBytes();
 
   void moveLeader(long target, Reply<Header> reply);
@@ -104,7 +106,8 @@ public interface EtcdStore {
   /// Reports to `observer`, now and at each change, whether a leader is known. On the loop.
   void observeLeader(Consumer<Boolean> observer);
 
-  /// As [#observeLeader], but a follower whose disk or state has stalled reports no leader.
+  /// Reports whether this member knows a leader, now and at each change. A follower whose disk or
+  /// state has stalled reports no leader.
   default void observeFollowing(Consumer<Boolean> observer) {
     observeLeader(observer);
   }

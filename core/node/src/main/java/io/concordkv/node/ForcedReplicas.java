@@ -30,7 +30,7 @@ record ForcedReplicas(Env env, NodeConfig config, SharedLog log, long self, Stri
   /// Returns the action that forces the default shard and returns its log. Null if this node lacks
   /// the state, or is no member at the end of its log.
   ///
-  /// @param stored the applied position of its state; null: none
+  /// @param stored the applied position of its state, or null if it has no state
   @Nullable Supplier<List<Entry>> prepareDefault(
       ConfigurationEntry first, @Nullable SnapshotMark stored) {
     return log.prepareForce(

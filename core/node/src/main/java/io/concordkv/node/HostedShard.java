@@ -84,7 +84,8 @@ public final class HostedShard implements EtcdStore {
   private final ShardedLeases shardedLeases;
   private final ShadowRequests shadow;
 
-  /// As [ShardAssembly#ShardAssembly].
+  /// Opens or creates the replica and starts it. Blocks. Fails with a `CorruptionError` if the
+  /// state is damaged and no other member has a copy.
   HostedShard(
       NodeContext node,
       ScopedEnv env,
@@ -356,7 +357,8 @@ public final class HostedShard implements EtcdStore {
     whenAllowed(command, () -> context.writes().submit(command, settled, failed), failed);
   }
 
-  /// As [#submit], but it fails unless this member leads, and never reaches a later leader.
+  /// Proposes `command` if the cluster may use its feature. It fails unless this member leads, and
+  /// never reaches a later leader.
   void submitAsLeader(
       Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {
     whenAllowed(command, () -> context.writes().submitAsLeader(command, settled, failed), failed);
@@ -382,7 +384,8 @@ public final class HostedShard implements EtcdStore {
     loop.post(() -> parts.leadershipTransfer.observe(observer));
   }
 
-  /// Reports the id of the leader on the loop, now and after each change; 0: none is known.
+  /// Reports the id of the leader on the loop, now and after each change. The id is 0 if no leader
+  /// is known.
   public void observeLeaderId(LongConsumer observer) {
     loop.post(() -> parts.readiness.observeLeaderId(observer));
   }
@@ -392,7 +395,8 @@ public final class HostedShard implements EtcdStore {
     loop.post(() -> parts.conditions.observeFollowing(observer));
   }
 
-  /// As [#observeFollowing(Consumer)], until `owner` ends.
+  /// Reports whether this replica leads, or follows a leader without a stall: now and at each
+  /// change, until `owner` ends.
   public void observeFollowing(Lifetime owner, Consumer<Boolean> observer) {
     loop.post(() -> parts.conditions.observeFollowing(owner, observer));
   }

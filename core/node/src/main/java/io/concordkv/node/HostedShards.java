@@ -232,7 +232,7 @@ final class HostedShards {
     return new LocalShard(shard.id(), shard.steps(), shard.stateMachine().transactions());
   }
 
-  /// As [ShardMapFollower#hasStartedAll].
+  /// Whether no replica of the shard map waits for its start.
   boolean hasStartedAll() {
     return follower.hasStartedAll();
   }
@@ -263,7 +263,8 @@ final class HostedShards {
     return new LoadReport(map.version(), replicas, RaftConfig.HIGHEST_PRIORITY, List.of());
   }
 
-  /// As [Node#conditions].
+  /// The stalls of the replicas and the condition of the disk space: one of each kind, the most
+  /// urgent one first.
   List<MemberCondition> conditions() {
     var stalls =
         shards.values().stream()
@@ -280,7 +281,8 @@ final class HostedShards {
     follower.followAsWitness(map);
   }
 
-  /// As [ShardMapFollower#observe].
+  /// Reports the shard map to `observer`, now and after each change of the map or of the replicas
+  /// here.
   void observe(Consumer<ShardMap> observer) {
     follower.observe(observer);
   }
@@ -326,7 +328,7 @@ final class HostedShards {
     }
   }
 
-  /// As [HostedShard#stop].
+  /// Fails the waiting requests of all shards, refuses new ones, and opens no further replica.
   void stop() {
     closed = true;
     follower.stop();
@@ -336,7 +338,7 @@ final class HostedShards {
     shards.values().forEach(HostedShard::stop);
   }
 
-  /// As [HostedShard#close].
+  /// Closes the states of all shards, after [#stop] and after the host of the replicas is closed.
   void close() {
     shards.values().forEach(HostedShard::close);
   }

@@ -27,7 +27,7 @@ final class LeadershipTransfer implements ShardComponent {
   /// The last known leader and term.
   private KnownLeader leadership = KnownLeader.UNKNOWN;
 
-  /// @param target 0: any other member
+  /// @param target the member that should lead, or 0 for any other member
   private record Move(long target, long deadlineNanos, Reply<Boolean> reply) {}
 
   LeadershipTransfer(Clock clock, NodeConfig config, long shard, Replica replica) {

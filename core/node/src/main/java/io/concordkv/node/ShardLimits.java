@@ -9,7 +9,7 @@ import io.concordkv.node.limits.NodeLimits;
 /// Puts the replicas of a node under its limits, and under the quotas and rate limits of their
 /// keyspaces.
 ///
-/// @param quotaBytes the quota of a shard whose keyspace has none; 0: none
+/// @param quotaBytes the quota of a shard whose keyspace has none, or 0 for no limit
 record ShardLimits(NodeLimits node, FairAdmission admission, long quotaBytes) {
   /// Counts a replica that has just opened.
   void add(HostedShard shard, ShardMap map) {

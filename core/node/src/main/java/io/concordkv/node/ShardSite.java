@@ -102,7 +102,7 @@ record ShardSite(long id, int keyspace, String directory, ConfigurationEntry fir
     }
   }
 
-  /// As [#state()], of a shard that is not the default one.
+  /// The directory of the state's engine, for a shard that is not the default one.
   static String state(long id) {
     return directory(id) + STATE;
   }

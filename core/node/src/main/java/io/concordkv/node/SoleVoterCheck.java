@@ -59,7 +59,8 @@ final class SoleVoterCheck {
   /// The latest report of each other member. Only kept after a question.
   private final TreeMap<Long, Report> reports = new TreeMap<>();
 
-  /// The id of the first shard that was created after the confirmation; 0: not confirmed.
+  /// The id of the first shard that was created after the confirmation, or 0 if there is no
+  /// confirmation yet.
   private long firstNewShard;
 
   /// Whether the linearizable read of the shard map has started and not failed.

@@ -56,7 +56,7 @@ public final class UnsafeRecovery {
     }
   }
 
-  /// @param only the shards to recover; null: the default shard and all others
+  /// @param only the shards to recover, or null for the default shard and all others
   private record Order(long cluster, @Nullable List<Long> only, String by) {}
 
   private UnsafeRecovery() {}
@@ -74,8 +74,8 @@ public final class UnsafeRecovery {
     locked(env, config, new Order(cluster, null, by), then);
   }
 
-  /// As [#run], but only for these shards of keyspaces, in a cluster that has kept its quorum.
-  /// Changes nothing unless the node has a usable replica of each.
+  /// Recovers only these shards of keyspaces, in a cluster that has kept its quorum. Changes
+  /// nothing unless the node has a usable replica of each. It blocks and fails as [#run] does.
   public static void shards(
       Env env, NodeConfig config, long cluster, List<Long> shards, String by, Consumer<Done> then) {
     locked(env, config, new Order(cluster, shards, by), then);

@@ -55,7 +55,7 @@ record NodeCalls(TestNodes nodes, Node node) {
     return Objects.requireNonNull(map().keyspace(name));
   }
 
-  /// @param shards 0: an etcd keyspace
+  /// @param shards the number of shards, or 0 for an etcd keyspace
   void create(String name, KeyspaceSettings settings, int shards) {
     var hashed = KeyspaceDescriptor.Partitioning.hashed(KeyspaceDescriptor.HashInput.KEY, 0);
     this.<ShardMap>call(

@@ -66,7 +66,7 @@ public final class TestNodes {
     /// Whether the frames of this node are lost.
     public boolean mute;
 
-    /// The member to which it has no connection; 0: none.
+    /// The member to which it has no connection, or 0 if there is none.
     public long unreached;
 
     /// Whether the frames to this node are lost.
@@ -178,7 +178,8 @@ public final class TestNodes {
     return found(size, config, 0);
   }
 
-  /// As [#found(int, NodeConfig)], with the memory of a heap of `heapBytes`; 0: unlimited.
+  /// Founds a cluster whose nodes have the memory of a heap of `heapBytes`. With 0, it is
+  /// unlimited.
   public static TestNodes found(int size, NodeConfig config, long heapBytes) {
     var all = of(size, config);
     all.heapBytes = heapBytes;

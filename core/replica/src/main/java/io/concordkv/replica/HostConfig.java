@@ -10,9 +10,10 @@ import java.util.function.LongUnaryOperator;
 /// @param directory the directory of the log
 /// @param tick duration of a Raft tick
 /// @param silentTicks ticks without a frame after which quiesced groups consider a node dead
-/// @param snapshotBytesPerSecond limit for all outgoing snapshots together; 0: no limit
+/// @param snapshotBytesPerSecond limit for all outgoing snapshots together, or 0 if there is no
+///   limit
 /// @param durableIndex returns the index up to which the state of a group is durable, before the
-///   group starts; 0: unknown. It may block
+///   group starts, or 0 if that is unknown. It may block
 public record HostConfig(
     long node,
     String directory,

@@ -35,7 +35,7 @@ final class IncomingSnapshot {
   /// The number of parts that the worker has added. It is the sequence number of the next one.
   private long takenIn;
 
-  /// The part whose offer was refused, so that only its content helps; -1: none.
+  /// The part whose offer was refused, so that only its content helps, or -1 if there is none.
   private long wanted = -1;
 
   /// Whether a worker is adding a part or completing the state.

@@ -26,7 +26,7 @@ final class OutgoingSnapshot {
 
   private static final int MAX_WHOLE_RUN = 64;
 
-  /// Number of unanswered retries after which the stream is abandoned.
+  /// Number of retries without a response after which the stream is abandoned.
   private static final int MAX_SILENCES = 60;
 
   private static final class Item {
@@ -36,6 +36,8 @@ final class OutgoingSnapshot {
     final @Nullable Bytes name;
 
     final @Nullable Bytes digest;
+
+    /// Whether the content is sent, and not only an offer of the name and the digest.
     boolean whole;
 
     Item(SnapshotPart part, @Nullable Bytes digest) {
@@ -83,14 +85,14 @@ final class OutgoingSnapshot {
   /// Whether the follower has been silent, so that its next report decides what is sent again.
   private boolean probing;
 
-  /// The last part that was repeated because the follower lacked it; -1: none.
+  /// The last part that was repeated because the follower lacked it, or -1 if there is none.
   private long repeated = -1;
 
   /// The follower may already have the repeated part. It then reports its position once more, which
   /// is no sign of another loss.
   private boolean echoExpected;
 
-  /// The last part that the follower has requested; -1: none.
+  /// The last part that the follower has requested, or -1 if there is none.
   private long lastWanted = -1;
 
   /// The number of parts to send without an offer after the follower has wanted one. It doubles

@@ -11,8 +11,8 @@ import java.util.function.LongConsumer;
 /// the application of its index.
 ///
 /// Only one round runs at a time, and reads that arrive meanwhile share the next one. The number of
-/// rounds is thus independent of the number of reads. An unanswered round is repeated under a new
-/// token, and late replies to the old token are ignored.
+/// rounds is thus independent of the number of reads. A round without responses is repeated under a
+/// new token, and late replies to the old token are ignored.
 final class ReadIndexRequests {
   static final int MAX_WAITING = 1 << 16;
   private static final Duration RETRY = Duration.ofMillis(500);

@@ -24,7 +24,7 @@ final class RecoveredLogs {
   /// The position in the shared log after the last record that was read.
   private long replayed;
 
-  /// The first group that has certainly lost no records; 0: not known yet.
+  /// The first group that has certainly lost no records, or 0 if it is not known yet.
   private long firstIntact;
 
   /// Whether an earlier start may have lost all records of a group.
@@ -80,12 +80,13 @@ final class RecoveredLogs {
     return log != null && log.startsWithOtherVoters(host.node());
   }
 
-  /// As [ReplicaHost#intactFrom].
+  /// Declares that `group` and all later groups were created after the log was opened, so its
+  /// damage does not concern them.
   void intactFrom(long group) {
     firstIntact = group;
   }
 
-  /// As [ReplicaHost#assumeLostGroups].
+  /// Declares that the log may have lost all records of some groups before this start.
   void assumeLostGroups() {
     incomplete = true;
   }

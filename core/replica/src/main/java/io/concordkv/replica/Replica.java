@@ -167,7 +167,8 @@ public final class Replica {
     return result;
   }
 
-  /// As [RaftNode#changeConfig]. Every state machine receives the entry with `context`.
+  /// Appends a configuration change to the leader's log. It takes effect when it is applied, and
+  /// every state machine receives the entry with `context`.
   public ProposeResult changeConfig(ConfigChange change, Bytes context) {
     if (!started || closed) {
       return new ProposeResult.NotLeader(0);
@@ -193,18 +194,21 @@ public final class Replica {
     return begun;
   }
 
-  /// As [RaftNode#holdCommits].
+  /// Sets whether the leader keeps its commit index, as if all acknowledgements were late. The hold
+  /// ends with the leadership.
   public void holdCommits(boolean held) {
     raft.holdCommits(held);
     wake();
   }
 
-  /// As [RaftNode#leaving].
+  /// Sets whether this member is about to leave the group, so that no leader hands over to it by
+  /// itself.
   public void leaving(boolean leaving) {
     raft.leaving(leaving);
   }
 
-  /// As [RaftNode#holdAsSoleVoter].
+  /// Sets whether this member must not campaign while it is the only voter, because its disk may be
+  /// an old copy.
   public void holdAsSoleVoter(boolean held) {
     raft.holdAsSoleVoter(held);
   }
@@ -273,17 +277,18 @@ public final class Replica {
     return raft.status();
   }
 
-  /// As [RaftNode#leaseHolds], at this moment.
+  /// Whether this member leads, and its lease lets it serve reads at this moment. For the
+  /// simulator's invariants.
   public boolean leaseHolds() {
     return !closed && raft.leaseHolds(env.clock().nanos());
   }
 
-  /// As [RaftNode#backlog()].
+  /// The sizes of Raft's queues, for the simulator's invariants.
   public RaftBacklog backlog() {
     return raft.backlog();
   }
 
-  /// As [RaftNode#entry(long)].
+  /// The entry at `index`, durable or not, or null if the log lacks it.
   public @Nullable Entry entry(long index) {
     return raft.entry(index);
   }

@@ -12,9 +12,10 @@ import io.concordkv.raft.RaftConfig;
 ///   flush, so that the log can be trimmed
 /// @param catchUpEntries maximum number of applied entries in memory for slow followers
 /// @param catchUpBytes maximum size of these entries
-/// @param quiesceTicks ticks without activity after which a group quiesces: its members do not tick
-///   until an event or the death of a node; 0: never. Must exceed the heartbeat interval: a member
-///   that missed the request to quiesce campaigns, and the reply shows it the leader
+/// @param quiesceTicks ticks without activity after which a group quiesces, or 0 if it never does.
+///   Its members then do not tick until an event or the death of a node. It must exceed the
+///   heartbeat interval: a member that missed the request to quiesce campaigns, and the reply shows
+///   it the leader
 public record ReplicaConfig(
     long group,
     ConfigurationEntry bootstrap,

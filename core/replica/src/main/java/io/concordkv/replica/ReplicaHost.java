@@ -110,8 +110,8 @@ public final class ReplicaHost implements AutoCloseable {
     return start(env, config, machine);
   }
 
-  /// As [#start(ReplicaConfig, StateMachine)], with the replica's own view of this host's
-  /// environment.
+  /// Starts the replica of a group from its log, with `scope` as its own view of this host's
+  /// environment. Once per group, on the loop.
   public Replica start(Env scope, ReplicaConfig config, StateMachine machine) {
     long group = config.group();
     var recovery = log.start(config, machine.applied());

@@ -110,7 +110,7 @@ public final class ReplicaProgress {
     return tick.multipliedBy(entryTicks);
   }
 
-  /// As [RaftNode#isSlow].
+  /// On the leader: whether `follower` has recently taken an election timeout to store entries.
   public boolean isSlow(long follower) {
     return raft.isSlow(follower);
   }

@@ -25,7 +25,7 @@ final class ReplicaTombstones {
     add(group, term, position, damages(group));
   }
 
-  /// The term of the removal; 0: the replica was never removed.
+  /// The term of the removal, or 0 if the replica was never removed.
   long term(long group) {
     var tombstone = byGroup.get(group);
     return tombstone == null ? 0 : tombstone.term;

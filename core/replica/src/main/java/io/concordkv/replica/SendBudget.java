@@ -23,7 +23,7 @@ final class SendBudget {
   /// The bytes that may still be sent in this tick. A large part makes it negative.
   private long left;
 
-  /// @param bytesPerTick 0: no limit
+  /// @param bytesPerTick the limit of bytes in one tick, or 0 if there is no limit
   SendBudget(long bytesPerTick, int maxStreams) {
     this.maxStreams = maxStreams;
     this.bytesPerTick = bytesPerTick;

@@ -38,6 +38,6 @@ public interface StateMachine {
   /// Receives a new state from a peer.
   SnapshotSink restore();
 
-  /// The member's role, term or leader changed. `leader` 0: unknown.
+  /// The member's role, term or leader changed. `leader` is 0 if none is known.
   void lead(Role role, long term, long leader);
 }

@@ -68,7 +68,8 @@ final class StateRenewal {
     return active;
   }
 
-  /// As [#begin()], for a member without any state.
+  /// Begins the renewal of a member without any state. No entry is applied until a peer's state
+  /// arrives.
   void beginWithoutState() {
     active = true;
     lacksState = true;

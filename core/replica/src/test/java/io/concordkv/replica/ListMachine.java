@@ -46,7 +46,7 @@ final class ListMachine implements StateMachine {
 
   boolean flushes = true;
 
-  /// The entry that meets damage and ends its batch, until an installation; 0: none.
+  /// The entry that meets damage and ends its batch, until an installation, or 0 if there is none.
   long damagedAt;
 
   ListMachine(Env env, Configuration founders) {

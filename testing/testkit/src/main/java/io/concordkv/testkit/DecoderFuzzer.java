@@ -36,8 +36,8 @@ public final class DecoderFuzzer {
     check(cases, valid, bytes -> bytes, decode);
   }
 
-  /// Like [#check(int, List, Function)]. For half of the inputs, `mend` corrects the checksum, so
-  /// that they reach the parser behind it.
+  /// Passes `cases` damaged variants of `valid` to `decode`. For half of the inputs, `mend`
+  /// corrects the checksum, so that they reach the parser after it.
   public static void check(
       int cases, List<Bytes> valid, UnaryOperator<Bytes> mend, Function<Bytes, ?> decode) {
     long seconds = Long.getLong("fuzz.seconds", 0);

@@ -10,8 +10,8 @@ public final class RareCases {
 
   private RareCases() {}
 
-  /// As [Gen#check(int, java.util.function.Consumer)]. Then fails unless some seed has reached each
-  /// case given to [#cover]. A run with `-Dseeds` need not reach them.
+  /// Checks `property` with `seeds` seeds. Then fails unless some seed has reached each case given
+  /// to [#cover]. A run with `-Dseeds` need not reach them.
   public static void check(int seeds, BiConsumer<Gen, RareCases> property) {
     var cases = new RareCases();
     Gen.check(seeds, gen -> property.accept(gen, cases));

@@ -58,7 +58,7 @@ public final class Repetitions {
     return AMOUNT == Amount.SAMPLE ? sample(oneIn, cases, CHOICE) : cases;
   }
 
-  /// As [#sample(int, List)], for the seeds from `first` to `last`.
+  /// The seeds from `first` to `last`. A sample has one of each `oneIn`, and at least one.
   public static LongStream sample(int oneIn, long first, long last) {
     var all = LongStream.rangeClosed(first, last).boxed().toList();
     return sample(oneIn, all).stream().mapToLong(Long::longValue);

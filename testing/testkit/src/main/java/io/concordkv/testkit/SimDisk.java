@@ -84,7 +84,8 @@ public final class SimDisk {
     deathByPowerCut = true;
   }
 
-  /// Like [#powerCutAtOperation(long)], but only the process ends and the page cache survives.
+  /// Plans the end of the process at the `count`-th file operation from here. Unlike in a power
+  /// failure, the page cache survives.
   public void killAtOperation(long count) {
     deathAt = operations + count;
     deathByPowerCut = false;

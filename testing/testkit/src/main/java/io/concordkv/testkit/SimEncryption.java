@@ -29,7 +29,7 @@ public final class SimEncryption {
     return keys != null;
   }
 
-  /// @param own the keys of a single simulation; null: those of all
+  /// @param own the keys of a single simulation, or null for the keys that all share
   static FileSystem over(FileSystem files, @Nullable EncryptionKeys own, SplittableRandom chance) {
     var present = own == null ? keys : own;
     return present == null

@@ -237,8 +237,8 @@ public final class SimEnv implements Env {
     workers.resume();
   }
 
-  /// Like [#pause], but starts at the `count`-th event of the node's loop from here. So a pause can
-  /// happen between any two steps, even at the same instant.
+  /// Pauses the node for `duration`, starting at the `count`-th event of the node's loop from here.
+  /// So a pause can happen between any two steps, even at the same instant.
   public void pauseAtEvent(int count, Duration duration) {
     loop.atEvent(count, () -> pause(duration));
   }

@@ -134,8 +134,8 @@ public final class SimFileSystem implements FileSystem {
     }
   }
 
-  /// Like [#operation()], for an operation that takes effect before the node dies. If it returns
-  /// true, the caller throws the result of [#die()] afterwards.
+  /// Counts an operation that takes effect before the node dies. If it returns true, the caller
+  /// throws the result of [#die()] afterwards.
   boolean beginOperation() {
     if (!env.alive()) {
       throw new PowerCut(env.node(), disk.operations());

@@ -208,7 +208,7 @@ final class SimInode {
     return true;
   }
 
-  /// Like [#sync], but one sector is not written although the sync succeeds: reads return its old
+  /// Syncs the file, but one sector is not written although the sync succeeds: reads return its old
   /// content. With `misdirected`, its new content replaces another sector. Returns whether a sector
   /// was lost.
   boolean syncAstray(SplittableRandom chance, boolean misdirected) {
@@ -229,9 +229,9 @@ final class SimInode {
     return true;
   }
 
-  /// Like [#sync], but one of the last writes appears at the position of another write, as after an
-  /// error in a block map. Its own position keeps the old content. Returns whether there were two
-  /// writes.
+  /// Syncs the file, but one of the last writes appears at the position of another write, as after
+  /// an error in a block map. Its own position keeps the old content. Returns whether there were
+  /// two writes.
   boolean syncSwapped(SplittableRandom chance) {
     var all = new ArrayList<>(writes);
     int fresh = Math.min(unsynced, all.size());
@@ -250,7 +250,7 @@ final class SimInode {
     return true;
   }
 
-  /// Like [#sync], but two recent writes of equal length are exchanged. One of them was unsynced;
+  /// Syncs the file, but two recent writes of equal length are exchanged. One of them was unsynced;
   /// the other may belong to one of `others`. Returns whether there was such a pair.
   boolean syncExchanged(SplittableRandom chance, List<SimInode> others) {
     var pairs = new ArrayList<Exchange>();

@@ -63,7 +63,8 @@ public final class Simulation {
     return env(node, Simulation::rethrow);
   }
 
-  /// Like [#env(String)], but `fatal` gets the throwables of the node.
+  /// Starts `node` on the disk of its previous life and returns the new environment. `fatal` gets
+  /// the throwables of the node.
   public SimEnv env(String node, Consumer<Throwable> fatal) {
     var before = envs.get(node);
     if (before != null) {

@@ -114,7 +114,7 @@ public final class AccessControl {
     requests.run(() -> auth.observe(observer));
   }
 
-  /// As [#observe(Consumer)], until `owner` ends.
+  /// Reports whether permissions are enforced, now and at each change, until `owner` ends.
   public void observe(Lifetime owner, Consumer<Boolean> observer) {
     requests.run(() -> auth.observe(owner, observer));
   }
@@ -177,13 +177,14 @@ public final class AccessControl {
     }
   }
 
-  /// As [#requireRoot], after all changes that were acknowledged before the call. It is for
-  /// requests that no replica checks again.
+  /// Runs `next` if the caller has the role `root` after all changes that were acknowledged before
+  /// the call, and otherwise fails `reply`. It is for requests that no replica checks again.
   public void requireLatestRoot(Reply<?> reply, Runnable next) {
     whetherEnforced(reply, _ -> requireRoot(reply, next));
   }
 
-  /// As [#requireLatestRoot], for the permission to write all keys of `span`.
+  /// Runs `next` if the caller may write all keys of `span` after all changes that were
+  /// acknowledged before the call, and otherwise fails `reply`.
   public void requireWrite(Span span, Reply<?> reply, Runnable next) {
     whetherEnforced(
         reply,
@@ -226,7 +227,8 @@ public final class AccessControl {
         });
   }
 
-  /// As [#check], at once: a session that this member does not know yet counts as invalid.
+  /// Proves the caller without waiting, and returns the reason against it, or null if there is
+  /// none. A session that this member does not know yet counts as invalid.
   ///
   /// @param latest whether a signed token must be newer than all changes of users
   @Nullable ErrorCode refusal(
@@ -277,7 +279,8 @@ public final class AccessControl {
     }
   }
 
-  /// As [#prove], once everything acknowledged before now is applied here.
+  /// Waits until all acknowledged changes are applied here. Then runs `next` once the caller's user
+  /// is known, or fails `reply` if its token is invalid.
   void proveLatest(Reply<?> reply, Runnable next) {
     reads.await(reply, () -> prove(reply, next));
   }

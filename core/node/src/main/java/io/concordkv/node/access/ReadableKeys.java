@@ -6,7 +6,7 @@ import java.util.List;
 
 /// Tells which keys a caller may read, for requests that filter keys instead of refusing them.
 ///
-/// @param keyspace the name of a sharded keyspace; empty: the keyspace of `access` itself
+/// @param keyspace the name of a sharded keyspace, or empty for the keyspace of `access` itself
 public record ReadableKeys(AccessControl access, String keyspace) {
   /// Replies with the readable parts of a range, ascending and disjoint: `span` itself if the
   /// caller may read all of it. Any thread may call it.

@@ -49,7 +49,7 @@ public final class StreamReview {
     return () -> loop.post(() -> stop.forEach(Runnable::run));
   }
 
-  /// Returns the task that stops the checks; null: this caller needs none.
+  /// Returns the task that stops the checks, or null if this caller needs none.
   ///
   /// @param ended runs if the caller must log in again
   /// @param narrowed runs if it may have lost a permission

@@ -57,12 +57,17 @@ public final class AdmissionQueue {
     final FairQueue.Flow<Connection> flow = new FairQueue.Flow<>(this);
     final LinkedHashSet<Queued> calls = new LinkedHashSet<>();
     final String description;
+
+    /// The cost of this connection's queued calls, in rows.
     long queuedRows;
 
     /// The rows that have arrived in the current period.
     long sentRows;
 
+    /// The number of calls that have arrived.
     long sentCalls;
+
+    /// The time at which the last call arrived.
     long sentNanos;
 
     Connection(String description) {
@@ -134,7 +139,8 @@ public final class AdmissionQueue {
   /// The demand at that time, in rows.
   private long overloadRows;
 
-  /// @param backlog null: the queue has no shard and no window, and only applies the rate limit
+  /// @param backlog whether accepted work of the shard waits. If it is null, the queue has no shard
+  ///   and no window, and only applies the rate limit
   AdmissionQueue(FairAdmission node, KeyspaceShare keyspace, @Nullable BooleanSupplier backlog) {
     this.node = node;
     this.keyspace = keyspace;

@@ -70,7 +70,7 @@ final class AdmittedCall<T> implements ForwardingReply<T> {
     queue.keyspace.exceeded(env.clock().nanos());
   }
 
-  /// @param measured gets the duration; null: the shard is not busy
+  /// @param measured gets the duration of the call. It is null if the shard is not busy
   void start(@Nullable ServiceTime measured) {
     if (needsToken()) {
       hasToken = queue.keyspace.takeToken();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param rows the weight in admission control: 1 for each operation, each watch that gets its
 ///   events, each KiB that it writes, and each 4 KiB of memory that it reads
 /// @param writtenBytes the size of its keys and values
-/// @param released identifies the object that a [Kind#CLEANUP] frees; null: unknown
+/// @param released identifies the object that a [Kind#CLEANUP] frees. It is null if that is unknown
 public record CallCost(Kind kind, long rows, long writtenBytes, @Nullable Object released) {
   /// The read of one key.
   public static final CallCost GET = CallCost.of(Kind.READ, 1, 0);

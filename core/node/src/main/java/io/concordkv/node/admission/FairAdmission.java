@@ -95,8 +95,8 @@ public final class FairAdmission implements NodeComponent {
 
   /// Returns the queue of a new shard of `keyspace`.
   ///
-  /// @param backlog whether accepted work of the shard waits for its state machine or for workers;
-  ///   null: the queue only applies the rate limit
+  /// @param backlog whether accepted work of the shard waits for its state machine or for workers.
+  ///   If it is null, the queue only applies the rate limit
   public AdmissionQueue open(int keyspace, @Nullable BooleanSupplier backlog) {
     var share = keyspaces.computeIfAbsent(keyspace, KeyspaceShare::new);
     share.shards++;
@@ -121,10 +121,11 @@ public final class FairAdmission implements NodeComponent {
     }
   }
 
-  /// As [AdmissionQueue#admit], but only with the rate limit, for calls that limit their own
-  /// concurrency. The node needs no replica of the keyspace. Internal.
+  /// Admits a call by the keyspace's rate limit alone, for calls that limit their own concurrency.
+  /// The node needs no replica of the keyspace. Internal.
   ///
-  /// @param keyspace null: this node does not know it, and `request` must handle that
+  /// @param keyspace the call's keyspace, or null if this node does not know it. `request` must
+  ///   handle that case
   public <T> void charge(
       @Nullable KeyspaceDescriptor keyspace,
       CallCost cost,

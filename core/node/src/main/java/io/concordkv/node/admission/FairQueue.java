@@ -14,8 +14,14 @@ final class FairQueue<T> implements Iterable<FairQueue.Flow<T>> {
   /// A source of calls. Its owner keeps the calls themselves.
   static final class Flow<T> {
     final T owner;
+
+    /// The virtual time at which the flow is served next.
     private double tag = Double.NEGATIVE_INFINITY;
+
+    /// Orders the flows with equal tags, first in, first out.
     private long sequence;
+
+    /// Whether the flow was idle when it last became backlogged.
     private boolean wasIdle;
 
     Flow(T owner) {

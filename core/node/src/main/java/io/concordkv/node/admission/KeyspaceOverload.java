@@ -6,9 +6,10 @@ import org.jspecify.annotations.Nullable;
 /// A keyspace whose calls have recently waited for admission, or exceeded its rate limit.
 ///
 /// @param keyspace its id
-/// @param exceeded the limit that it has exceeded; null: its calls have waited for the member
+/// @param exceeded the limit that the keyspace has exceeded, or null if its calls have waited for
+///   the member
 /// @param waitMillis the longest recent wait
-/// @param client describes the connection with the most load; empty: unknown
+/// @param client a description of the connection with the most load, or empty if it is unknown
 /// @param clientPercent its part of the load of the shard
 public record KeyspaceOverload(
     int keyspace,

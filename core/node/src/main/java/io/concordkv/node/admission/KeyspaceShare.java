@@ -119,7 +119,8 @@ final class KeyspaceShare {
     return rejectedNanos != null && nowNanos - rejectedNanos < FLOOD_NANOS;
   }
 
-  /// As [QueueLoad#isFlooded], for the rate limit. A single shard may see too few rejections.
+  /// Whether the rate limit has been rejecting calls for so long that delays evidently do not slow
+  /// the clients down. A single shard may see too few rejections to tell.
   boolean isFlooded(long nowNanos) {
     return isRejecting(nowNanos) && nowNanos - firstRejectedNanos >= FLOOD_NANOS;
   }

@@ -70,7 +70,7 @@ final class QueueLoad {
     return rejectingPeriods >= LASTING_PERIODS;
   }
 
-  /// The time to start `rows`; 0: unknown, since only a lasting queue shows the capacity.
+  /// The time to start `rows`, or 0 if it is unknown: only a lasting queue shows the capacity.
   long drainNanos(long rows) {
     return isSlow() || isFlooded() ? (long) (rows / rowsPerNano) : 0;
   }

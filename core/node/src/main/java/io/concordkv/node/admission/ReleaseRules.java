@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class ReleaseRules {
   private ReleaseRules() {}
 
-  /// Returns a value that identifies the released object; null: `mutation` is an ordinary write.
+  /// Returns a value that identifies the released object, or null if `mutation` is an ordinary
+  /// write.
   static @Nullable Object released(Mutation mutation, MvccStore store) {
     return switch (mutation) {
       case Mutation.RevokeLease(var id) -> store.lease(id) == null ? null : mutation;

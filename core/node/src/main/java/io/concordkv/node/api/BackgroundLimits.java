@@ -6,14 +6,16 @@ import java.time.Duration;
 
 /// Limits of the background work of a node.
 ///
-/// @param snapshotBytesPerSecond limit for all snapshots to peers together; 0: no limit
+/// @param snapshotBytesPerSecond limit for all snapshots to peers together, or 0 if there is no
+///   limit
 /// @param snapshotChunkBytes minimum size of a snapshot chunk; a chunk exceeds it by at most one
 ///   pair
-/// @param scrubBytesPerSecond rate at which stored files are read and checked; 0: no checks
+/// @param scrubBytesPerSecond rate at which stored files are read and checked, or 0 if they are not
+///   checked
 /// @param scrubPause pause after all files were checked
 /// @param retention history that is kept when no client compacts
 /// @param quotaBytes limit of the readable data, above which this member refuses changes that add
-///   data; 0: no limit
+///   data, or 0 if there is no limit
 /// @param comparison when members compare their data
 /// @param journalBytes limit of the records that a shard keeps for backups and for a standby
 public record BackgroundLimits(

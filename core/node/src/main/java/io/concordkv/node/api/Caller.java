@@ -30,18 +30,18 @@ public abstract class Caller {
     return NONE;
   }
 
-  /// The age of the oldest acknowledged write that a read may miss; 0: it misses none.
+  /// The age of the oldest acknowledged write that a read may miss, or 0 if it may miss none.
   public long maxStalenessNanos() {
     return 0;
   }
 
-  /// The idempotency key of the call's write; null: none.
+  /// The idempotency key of the call's write, or null if it has none.
   public @Nullable IdempotencyKey idempotencyKey() {
     return null;
   }
 
-  /// Tells the connections of clients apart. Under overload, they get fair shares of the slots. 0:
-  /// this process.
+  /// The id of the client's connection, or 0 for a call of this process. Under overload,
+  /// connections get fair shares of the slots.
   public long connection() {
     return 0;
   }
@@ -64,7 +64,7 @@ public abstract class Caller {
     return false;
   }
 
-  /// The address, user and program of the client, for operators; empty: unknown.
+  /// The address, user and program of the client, for operators. It is empty if they are unknown.
   public String describeClient() {
     return "";
   }

@@ -19,6 +19,6 @@ public sealed interface CallerCredentials {
   /// A verified certificate that is bound to a keyspace. It proves no user of any other one.
   ///
   /// @param keyspace the id of the keyspace
-  /// @param user empty: it proves no user there either
+  /// @param user the user in that keyspace, or empty if the certificate proves none there either
   record BoundCertificate(int keyspace, String user) implements CallerCredentials {}
 }

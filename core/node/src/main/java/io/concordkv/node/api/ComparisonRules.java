@@ -7,9 +7,9 @@ import java.time.Duration;
 /// of every member.
 ///
 /// @param atStart whether a member compares itself with the others after its start
-/// @param interval between two comparisons by the leader; 0: none
-/// @param compactionInterval interval at which the leader looks for a new compaction, and compares
-///   at its revision; 0: none
+/// @param interval the time between two comparisons by the leader, or 0 to turn them off
+/// @param compactionInterval the interval at which the leader looks for a new compaction and
+///   compares at its revision, or 0 to turn that off
 public record ComparisonRules(boolean atStart, Duration interval, Duration compactionInterval) {
   public static final ComparisonRules NONE =
       new ComparisonRules(false, Duration.ZERO, Duration.ZERO);

@@ -54,7 +54,8 @@ public final class FanOut<T, R> {
     new FanOut<>(items, call, OnFailure.FAIL_AT_END, reply).proceed();
   }
 
-  /// As [#all], but replies with the results of the calls that succeed.
+  /// Runs [#WIDTH] calls at a time. After the last one, replies with the results of the calls that
+  /// have succeeded.
   public static <T, R> void some(
       Collection<T> items, BiConsumer<T, Completion<R>> call, Completion<Map<T, R>> reply) {
     new FanOut<>(items, call, OnFailure.IGNORE, reply).proceed();

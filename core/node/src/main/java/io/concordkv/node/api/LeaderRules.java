@@ -8,9 +8,9 @@ import java.time.Duration;
 /// The priority of a member in elections, the lease of a leader for reads, and its rule for
 /// deadlocks.
 ///
-/// @param leaseDriftPercent above 0: a leader with a lease responses linearizable reads without a
-///   quorum round. This requires that the clocks of two members drift apart by at most this
-///   percentage of the elapsed time. 0: each read needs a quorum round
+/// @param leaseDriftPercent the most by which the clocks of two members drift apart, in percent of
+///   the elapsed time. Above 0, a leader with a lease serves linearizable reads without a quorum
+///   round. At 0, each read needs such a round
 /// @param priority from 0 to [RaftConfig#HIGHEST_PRIORITY]: see [RaftConfig#priority()]
 /// @param deadlocks what happens to transactions that wait for each other's locks
 /// @param maxRoundTrip of the slowest link between members; it extends the times of transactions

@@ -10,10 +10,13 @@ import org.jspecify.annotations.Nullable;
 /// @param strict whether changes that would lose the quorum are refused: etcd's
 ///   `--strict-reconfig-check`
 /// @param maxLearners maximum number of learners at a time
-/// @param promotionMargin a learner that lacks fewer entries is promoted automatically; 0: never
+/// @param promotionMargin a learner that lacks fewer entries is promoted automatically. At 0, none
+///   is
 /// @param replaceAfter time of silence after which other nodes get the replicas of a node
-/// @param balancing what the leader balances; null: it moves no replica to balance nodes
-/// @param splitBytes the size above which this node splits the shards that it leads; 0: none
+/// @param balancing the load that the leader balances, or null if it moves no replica to balance
+///   nodes
+/// @param splitBytes the size above which this node splits the shards that it leads, or 0 if it
+///   never splits by size
 /// @param autoFinalize whether the cluster may finalize an upgrade by itself. One member without it
 ///   holds the upgrade
 public record MemberRules(

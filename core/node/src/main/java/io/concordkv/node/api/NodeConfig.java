@@ -28,7 +28,8 @@ import java.util.Collections;
 /// @param maxEntryBytes maximum size of a command
 /// @param maxApplyLag number of committed but unapplied entries from which writes are refused
 /// @param maxPending maximum number of requests without a response
-/// @param quiesceTicks ticks without activity after which a group quiesces; 0: never
+/// @param quiesceTicks ticks without activity after which a group quiesces, or 0 if groups never
+///   quiesce
 /// @param raft limits of the messages between members
 public record NodeConfig(
     Duration tick,

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// @param liveBytes size of the current data, without superseded versions; with a quota, the size
 ///   that it limits
 /// @param alarms the active alarms of the cluster
-/// @param downgradeTarget version of the announced downgrade; empty: none
-/// @param leader 0: none
+/// @param downgradeTarget version of the announced downgrade, or empty if none is announced
+/// @param leader the id of the leader, or 0 if none is known
 /// @param errors messages for the operator
 /// @param damages damaged data that is not yet repaired
 /// @param loading whether the replica loads a restored state, a base or a snapshot
@@ -33,12 +33,12 @@ public record NodeStatus(
     boolean loading,
     List<MemberCondition> conditions) {
 
-  /// The condition that stops all writes at this member; null: none.
+  /// The condition that stops all writes at this member, or null if there is none.
   public @Nullable MemberCondition stall() {
     return conditions.stream().filter(each -> each.kind().stopsWrites()).findFirst().orElse(null);
   }
 
-  /// The condition of the disk space; null: it has room.
+  /// The condition of the disk space, or null if the disk has room.
   public @Nullable MemberCondition space() {
     return conditions.stream().filter(each -> !each.kind().stopsWrites()).findFirst().orElse(null);
   }

@@ -15,13 +15,15 @@ public interface WatchHandle extends AutoCloseable {
 
   void progress();
 
-  /// As [io.concordkv.mvcc.watch.WatchStream#reportPositions].
+  /// Sends the position of each watch, because the stream is about to end. See
+  /// [io.concordkv.mvcc.watch.WatchStream#reportPositions].
   default void reportPositions() {}
 
   /// The consumer can accept more events again.
   void drained();
 
-  /// As [io.concordkv.mvcc.watch.WatchStream#list]. Only on the loop.
+  /// Returns at most `limit` watches that get events, in the order of their ids from `fromId` on.
+  /// Only on the loop.
   List<WatchStatus> list(long fromId, int limit);
 
   /// Ends a watch with a reason for its client. Returns false if there is none. Only on the loop.

@@ -7,7 +7,8 @@ import java.util.List;
 
 /// Explains whether a user may read and write a span.
 ///
-/// @param enforced false: the verdicts hold once permissions are enforced
+/// @param enforced whether permissions are enforced. If not, the verdicts tell what applies once
+///   they are
 public record AccessReport(boolean enforced, Verdict read, Verdict write) {
   /// The limit of each list in a verdict.
   private static final int MAX_ITEMS = 100;

@@ -48,7 +48,8 @@ public sealed interface AuthChange {
   /// Opens a session of a user whose password was checked at the revision of the principal.
   ///
   /// @param secret SHA-256 of the secret part of the token, so that the log contains no token
-  /// @param idleMillis the time without use that ends the session at its first member; 0: unknown
+  /// @param idleMillis the time without use that ends the session at its first member, or 0 if it
+  ///   is unknown
   record Login(String user, Bytes secret, long idleMillis) implements AuthChange {
 
     /// Returns the change that ends a session. It has the form of a login, so that members of 1.2
@@ -75,10 +76,10 @@ public sealed interface AuthChange {
     public static final long PRESENT = Long.MAX_VALUE;
   }
 
-  /// As [DeleteUser]. Proofs that were issued up to `millis` cannot create the user again.
+  /// Deletes an external user. Proofs that were issued up to `millis` cannot create the user again.
   record DeleteExternal(String user, long millis) implements OfExternal {}
 
-  /// Whether releases before format version 6 cannot read this change.
+  /// Whether this change is stored by format 6 or later.
   default boolean needsHistories() {
     return this instanceof OfExternal || (this instanceof Login login && login.idleMillis > 0);
   }

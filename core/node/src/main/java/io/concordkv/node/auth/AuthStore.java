@@ -93,7 +93,7 @@ public final class AuthStore {
     enrolled -= removed == null || removed.logins().isEmpty() ? 0 : 1;
   }
 
-  /// Whether there are rows of [AuthChange.OfExternal], which older releases cannot read.
+  /// Whether there are rows of [AuthChange.OfExternal], which are stored by format 6 or later.
   public boolean hasExternalRows() {
     return enrolled > 0 || deleted.size() > 0;
   }
@@ -119,7 +119,7 @@ public final class AuthStore {
     observer.accept(enabled);
   }
 
-  /// As [#observe(Consumer)], until `owner` ends.
+  /// Reports whether permissions are enforced, now and at each change, until `owner` ends.
   public void observe(Lifetime owner, Consumer<Boolean> observer) {
     owner.register(observers, observer);
     observer.accept(enabled);
@@ -139,7 +139,7 @@ public final class AuthStore {
     return revision;
   }
 
-  /// Whether the store was ever changed. Releases without users cannot read such a state.
+  /// Whether the store was ever changed. Such a state is stored by format 2 or later.
   public boolean used() {
     return enabled || revision > FIRST_REVISION;
   }

@@ -39,7 +39,7 @@ public record AuthUser(
     return new AuthUser(name, password, passwordless, roles, since, List.of());
   }
 
-  /// The revision for a session with exactly the roles `proved`; 0: there is none yet.
+  /// The revision for a session with exactly the roles `proved`, or 0 if there is none yet.
   public long revisionWith(List<String> proved) {
     return logins.stream()
         .filter(each -> each.roles.equals(proved))

@@ -30,7 +30,7 @@ public final class OperationRules {
     this(new KeyspaceRights(auth, AuthRole.OWN_KEYSPACE), leaseKeys);
   }
 
-  /// As [#OperationRules(AuthStore, LongFunction)], for any keyspace.
+  /// The rules for the keyspace of `rights`, which may be a sharded one.
   public OperationRules(KeyspaceRights rights, LongFunction<List<Bytes>> leaseKeys) {
     auth = rights.auth();
     this.rights = rights;

@@ -16,7 +16,7 @@ public record PasswordHash(Bytes text) {
   private static final Pattern BCRYPT =
       Pattern.compile("\\$2\\w?\\$\\d\\d\\$([./A-Za-z0-9]{8})[./A-Za-z0-9]{45}");
 
-  /// The first 6 bytes of the salt, in the Base64 of bcrypt; empty: it is no hash of bcrypt.
+  /// The first 6 bytes of the salt, in the Base64 of bcrypt, or empty if this is no hash of bcrypt.
   public String userId() {
     var parts = BCRYPT.matcher(text.toUtf8());
     return parts.matches() ? parts.group(1) : "";

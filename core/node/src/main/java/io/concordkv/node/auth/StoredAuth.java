@@ -31,8 +31,8 @@ public final class StoredAuth {
 
   private StoredAuth() {}
 
-  /// A description of the pair at `key` without secrets, for tools that print a store; null: the
-  /// pair belongs to something else.
+  /// Describes the pair at `key` without secrets, for tools that print a store. Returns null if the
+  /// pair does not belong to the users and roles.
   public static @Nullable String describe(Bytes key) {
     if (key.equals(SWITCH)) {
       return "state";
@@ -63,12 +63,12 @@ public final class StoredAuth {
     }
   }
 
-  /// The role in a pair; null: the pair is something else.
+  /// The role in a pair, or null if the pair stores no role.
   public static @Nullable AuthRole roleIn(Bytes key, Bytes value) {
     return ALL_ROLES.contains(key) ? decodeRole(value.detached()) : null;
   }
 
-  /// The user in a pair; null: the pair is something else.
+  /// The user in a pair, or null if the pair stores no user.
   public static @Nullable AuthUser userIn(Bytes key, Bytes value) {
     return ALL_USERS.contains(key) ? decodeUser(value.detached()) : null;
   }

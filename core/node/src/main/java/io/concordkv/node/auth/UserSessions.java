@@ -39,6 +39,8 @@ public final class UserSessions {
     final long revision;
     final boolean external;
     final long openedNanos;
+
+    /// The time of the session's last use.
     long usedNanos;
 
     Session(AuthUser user, long index, long revision, long usedNanos) {
@@ -71,7 +73,8 @@ public final class UserSessions {
     return sessions.size();
   }
 
-  /// Returns the user of the session and restarts its time; null: there is no such session.
+  /// Returns the user of the session and restarts its time. Returns null if there is no such
+  /// session.
   ///
   /// @param index log position of the login, which is a part of the token
   public @Nullable String use(Bytes secret, long index) {
@@ -79,7 +82,8 @@ public final class UserSessions {
     return login == null ? null : login.name();
   }
 
-  /// Returns the user of the session with the revision of its login; null: there is none.
+  /// Returns the user of the session with the revision of its login, or null if there is no such
+  /// session.
   ///
   /// @param uses whether its time restarts
   public @Nullable Principal find(Bytes secret, long index, boolean uses) {

@@ -35,7 +35,8 @@ public record CertificateBindings(ShardMap map) {
 
   /// The keyspace and the user of a certificate.
   ///
-  /// @param keyspace the id; 0: the certificate is blocked, and both names are empty
+  /// @param keyspace the id of the keyspace, or 0 if the certificate is blocked. Both names are
+  ///   then empty
   public record Binding(String certificate, int keyspace, String keyspaceName, String user) {
     public boolean isBlocked() {
       return keyspace == 0;
@@ -91,7 +92,7 @@ public record CertificateBindings(ShardMap map) {
     return map.declarations().of(DEFAULT, CERTIFICATE).stream().map(Declaration::row).toList();
   }
 
-  /// Null: the certificate is neither bound nor blocked.
+  /// Returns the binding of a certificate, or null if it is neither bound nor blocked.
   public @Nullable Binding find(String certificate) {
     return all().get(certificate);
   }

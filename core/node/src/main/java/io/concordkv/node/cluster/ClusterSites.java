@@ -27,12 +27,12 @@ public final class ClusterSites {
     this.rows = rows;
   }
 
-  /// Whether the map has rows that releases without datacenters cannot read.
+  /// Whether the map has rows about datacenters, which are stored by format 4 or later.
   public boolean hasRows() {
     return !rows.policies.isEmpty() || !rows.witnesses.isEmpty();
   }
 
-  /// The datacenter of a node; empty: it has no such label.
+  /// The datacenter of a node, or empty if it has no such label.
   public String of(long node) {
     return map.node(node).datacenter();
   }
@@ -55,8 +55,8 @@ public final class ClusterSites {
     return Collections.unmodifiableSortedSet(rows.witnesses);
   }
 
-  /// The witness that belongs to a placement; 0: none. A placement gets one if it has equal numbers
-  /// of replicas in two datacenters.
+  /// The witness that belongs to a placement, or 0 if it has none. A placement gets one if it has
+  /// equal numbers of replicas in two datacenters.
   public long witness(List<Long> placement) {
     if (rows.witnesses.isEmpty()) {
       return 0;

@@ -52,8 +52,8 @@ public record KeyspaceDescriptor(
   public record Partitioning(boolean hash, HashInput input, int pathParts, boolean placesKeys) {
     public static final Partitioning WHOLE = new Partitioning(false, HashInput.KEY, 0, false);
 
-    /// As [#WHOLE], and marks a shadow. Such a keyspace hashes nothing, so older releases keep the
-    /// input and ignore it.
+    /// A single shard that is a shadow. Such a keyspace hashes nothing, so the input of the hash is
+    /// free to carry this mark.
     private static final Partitioning WHOLE_SHADOW =
         new Partitioning(false, HashInput.TAG, 0, false);
 
@@ -103,7 +103,7 @@ public record KeyspaceDescriptor(
     return name.indexOf('~') >= 0;
   }
 
-  /// Whether its row has fields that releases before format 14 cannot read.
+  /// Whether its row has fields that are stored by format 14 or later.
   boolean needsArchive() {
     return settings.hasRetention() || partitioning.placesKeys();
   }

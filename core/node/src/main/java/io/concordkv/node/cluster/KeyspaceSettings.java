@@ -5,8 +5,8 @@ import java.time.Duration;
 
 /// The settings of a keyspace that can change later.
 ///
-/// @param replicas the wanted number of replicas of each shard; 0: all members
-/// @param quotaBytes limit of the stored data, as in etcd; 0: the setting of the nodes
+/// @param replicas the wanted number of replicas of each shard, or 0 for a replica on each member
+/// @param quotaBytes limit of the stored data, as in etcd, or 0 for the setting of the nodes
 /// @param flushBytes written bytes after which all replicas of a shard flush their memtables; 1
 ///   MiB, the default, stands for the setting of the nodes
 /// @param transactions whether transactions over several keyspaces may use this one
@@ -108,12 +108,12 @@ public record KeyspaceSettings(
     return seconds >= MIN_RETENTION.toSeconds() && seconds <= MAX_RETENTION.toSeconds();
   }
 
-  /// Whether the row of the keyspace has a retention time, which older releases cannot read.
+  /// Whether the row of the keyspace has a retention time, which is stored by format 14 or later.
   public boolean hasRetention() {
     return !idempotencyRetention.equals(DEFAULT_RETENTION);
   }
 
-  /// Whether the row of the keyspace has a rate limit, which older releases cannot read.
+  /// Whether the row of the keyspace has a rate limit, which is stored by format 9 or later.
   public boolean hasRateLimit() {
     return !rateLimit.equals(RateLimit.NONE);
   }

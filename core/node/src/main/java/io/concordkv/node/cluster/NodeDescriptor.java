@@ -20,7 +20,7 @@ public record NodeDescriptor(long id, List<Label> labels, boolean draining, bool
     forced &= draining;
   }
 
-  /// The label [#DATACENTER] in lower case; empty: none.
+  /// The label [#DATACENTER] in lower case, or empty if the node has none.
   public String datacenter() {
     for (var label : labels) {
       if (label.name.strip().equalsIgnoreCase(DATACENTER)) {

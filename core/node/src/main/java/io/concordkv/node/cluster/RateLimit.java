@@ -4,7 +4,7 @@ import io.concordkv.base.Check;
 
 /// The limit of the calls to one keyspace at each member.
 ///
-/// @param callsPerSecond 0: no limit
+/// @param callsPerSecond the limit of calls in a second, or 0 if there is no limit
 /// @param reportOnly whether calls beyond the limit are only counted
 public record RateLimit(long callsPerSecond, boolean reportOnly) {
   public static final RateLimit NONE = new RateLimit(0, false);

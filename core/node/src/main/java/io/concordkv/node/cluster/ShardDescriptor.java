@@ -8,10 +8,10 @@ import java.util.function.LongPredicate;
 /// A shard: a key range of a keyspace, replicated by one Raft group with the same id.
 ///
 /// @param id never used again after the shard is dropped
-/// @param to the exclusive end of the range; empty: no end
+/// @param to the exclusive end of the range, or empty if it has no end
 /// @param epoch the number of splits from which the shard results. Its own range never changes
 /// @param historyShard the shard id in the keys of history rows
-/// @param parent the shard of which this one is a half; 0: none
+/// @param parent the shard of which this one is a half, or 0 if it does not come from a split
 /// @param startIndex in a half: its [#firstCopies]
 /// @param startTerm in a primary or a standby: its [#cursorId]
 /// @param founders the nodes that start the Raft group, before it has a leader

@@ -74,7 +74,7 @@ public final class ShardMap {
     };
   }
 
-  /// 0: no keyspace was ever created or altered.
+  /// The version of the map, or 0 if no keyspace was ever created or altered.
   public long version() {
     return head.version();
   }
@@ -89,7 +89,7 @@ public final class ShardMap {
     return index.hasClosedKeyspaces();
   }
 
-  /// Whether a keyspace is closed or ranked. Releases before feature level 7 cannot read its row.
+  /// Whether a keyspace is closed or ranked. Its row is stored by format 3 or later.
   public boolean hasClosedOrRankedKeyspaces() {
     return index.hasClosedKeyspaces() || index.hasRankedKeyspaces();
   }
@@ -436,7 +436,7 @@ public final class ShardMap {
     return ShardMapFormat.row(head);
   }
 
-  /// @param version null: that of the rows
+  /// @param version the version of the new map, or null to take it from the rows
   private ShardMap changed(Collection<Row> changes, @Nullable Long version) {
     var next = head;
     var nextIndex = new ShardMapIndex(index);

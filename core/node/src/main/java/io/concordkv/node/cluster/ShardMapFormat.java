@@ -37,8 +37,8 @@ final class ShardMapFormat {
   /// In that byte: the keyspace places its idempotency keys.
   private static final int PLACES_KEYS = 1;
 
-  /// The number of path parts in an etcd keyspace, which hashes no path. Older releases keep the
-  /// value and ignore it.
+  /// Marks a pinned etcd keyspace. It is stored as the number of path parts, which such a keyspace
+  /// does not use.
   private static final int PINNED = 1;
 
   /// Added to the number of path parts in a sharded keyspace.
@@ -197,9 +197,8 @@ final class ShardMapFormat {
     return new Row(keyspaceKey(keyspace.id()), out.finish());
   }
 
-  /// A needless last byte 0 in this varint marks a keyspace that had transactions. A flag would
-  /// need the consent of all members, and the mark matters most while some are down. Older releases
-  /// read the same number.
+  /// A needless last byte 0 in this varint marks a keyspace that had transactions. The number stays
+  /// the same, so the mark needs no feature level.
   private static Bytes flushBytes(KeyspaceDescriptor keyspace) {
     var plain = new ByteWriter().varint(keyspace.settings().flushBytes()).finish();
     if (!keyspace.hadTransactions()) {

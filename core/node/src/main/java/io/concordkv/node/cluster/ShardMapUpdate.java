@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 public record ShardMapUpdate(long ifVersion, List<Row> rows) {
   /// A row of the table.
   ///
-  /// @param value empty: the row is deleted
+  /// @param value the new value, or empty if the row is deleted
   public record Row(Bytes key, Bytes value) {}
 
   public ShardMapUpdate {

@@ -7,7 +7,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 /// The keys of a sharded keyspace that one shard has.
 ///
 /// @param from the first key; if the keyspace is sharded by hash, the first bucket as two bytes
-/// @param to exclusive; empty: no end
+/// @param to the exclusive end, or empty if the range has no end
 public record ShardRange(Partitioning partitioning, Bytes from, Bytes to) {
   public static ShardRange of(KeyspaceDescriptor keyspace, ShardDescriptor shard) {
     return new ShardRange(keyspace.partitioning(), shard.from(), shard.to());

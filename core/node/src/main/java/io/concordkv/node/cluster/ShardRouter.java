@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardRouter {
   private final Partitioning partitioning;
 
-  /// Null: the keyspace is sharded by range.
+  /// The buckets of the keys, or null if the keyspace is sharded by range.
   private final @Nullable HashBuckets buckets;
 
   /// By the first key or bucket of each shard.
@@ -105,7 +105,7 @@ public final class ShardRouter {
     return ids;
   }
 
-  /// @param to exclusive; null: no end
+  /// @param to the exclusive end, or null if the range has no end
   private List<ShardDescriptor> between(Bytes from, @Nullable Bytes to) {
     var tail = shards.tailMap(shards.floorKey(from), true);
     return List.copyOf((to == null ? tail : tail.headMap(to, false)).values());

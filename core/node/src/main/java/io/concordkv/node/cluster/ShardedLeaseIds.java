@@ -14,7 +14,7 @@ public final class ShardedLeaseIds {
     return MARK << RANDOM_BITS | random >>> (Long.SIZE - RANDOM_BITS);
   }
 
-  /// As [#of], with a bucket of `home`.
+  /// Returns a lease id, made from `random`, whose bucket belongs to the shard `home`.
   public static long in(ShardDescriptor home, long random) {
     long id = of(random);
     return id - bucket(id) + home.firstBucket() + bucket(id) % home.buckets();

@@ -8,8 +8,9 @@ import java.util.Locale;
 
 /// The datacenters that a keyspace uses. Names are in lower case, each once.
 ///
-/// @param datacenters the only ones that may store its data; empty: all
-/// @param leaderIn those that are to lead its shards, the best one first; empty: any
+/// @param datacenters the only datacenters that may store its data, or empty if all may
+/// @param leaderIn the datacenters that should lead its shards, the best one first, or empty if any
+///   may
 public record SitePolicy(List<String> datacenters, List<String> leaderIn) {
   public static final SitePolicy NONE = new SitePolicy(List.of(), List.of());
 
@@ -30,7 +31,7 @@ public record SitePolicy(List<String> datacenters, List<String> leaderIn) {
     return datacenters.isEmpty() || datacenters.contains(datacenter);
   }
 
-  /// The preference for a leader in a datacenter; 0: none, and higher is better.
+  /// The preference for a leader in a datacenter. Higher is better, and 0 means no preference.
   public int rank(String datacenter) {
     int index = leaderIn.indexOf(datacenter);
     return index < 0 ? 0 : leaderIn.size() - index;

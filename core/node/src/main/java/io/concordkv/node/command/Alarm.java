@@ -2,7 +2,7 @@ package io.concordkv.node.command;
 
 /// An alarm of the cluster: a problem of one member that restricts the requests of all.
 ///
-/// @param member the member with the problem; 0: the whole cluster
+/// @param member the member with the problem, or 0 if it concerns the whole cluster
 /// @param type [#NO_SPACE], [#CORRUPT], or another number of etcd's `AlarmType`, which has no
 ///   effect
 public record Alarm(long member, int type) {

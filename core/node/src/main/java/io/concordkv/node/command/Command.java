@@ -68,7 +68,7 @@ public sealed interface Command {
 
   /// Starts or ends the announcement of a downgrade.
   ///
-  /// @param target the version; empty: none
+  /// @param target the version of the downgrade, or empty if none is announced
   record SetDowngrade(String target) implements Notice {
     /// That of an alarm is 0 or 1.
     static final int FIRST_BYTE = 2;
@@ -147,7 +147,7 @@ public sealed interface Command {
     }
   }
 
-  /// @param seconds 0: the lease was renewed and has its full time
+  /// @param seconds the remaining time, or 0 if the lease was renewed and has its full time
   record LeaseTime(long lease, long seconds) {}
 
   /// A step of a transaction over several shards. Its result is a [io.concordkv.txn.StepResult].
@@ -166,7 +166,8 @@ public sealed interface Command {
   ///
   /// @param participants the other shards of the transaction. If there are any, a transaction
   ///   record remains until [Forget]
-  /// @param idempotencyKey identifies the commit in all its attempts; empty: none
+  /// @param idempotencyKey identifies the commit in all its attempts. It is empty if the commit has
+  ///   no key
   /// @param resent whether the client may have sent the commit before. Its failure is then stored,
   ///   too, so that no earlier attempt can commit later
   /// @param abort whether a participant has refused its part. The transaction fails, and its
@@ -196,7 +197,8 @@ public sealed interface Command {
 
   /// Deletes transaction records whose participants have all resolved, and old idempotency keys.
   ///
-  /// @param keysUpTo the log index up to which idempotency keys are deleted; 0: none
+  /// @param keysUpTo the log index up to which idempotency keys are deleted, or 0 if none is
+  ///   deleted
   record Forget(List<TransactionId> transactions, long keysUpTo) implements TransactionStep {
     public Forget {
       transactions = List.copyOf(transactions);
@@ -256,7 +258,7 @@ public sealed interface Command {
     }
   }
 
-  /// @param peerUrls URLs of a new member; empty: the successor is an existing learner
+  /// @param peerUrls URLs of a new member, or empty if the successor is an existing learner
   record Succession(long member, long successor, List<String> peerUrls) {
     public Succession {
       peerUrls = List.copyOf(peerUrls);

@@ -8,16 +8,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param group the group of the shard
 /// @param shardEpoch reserved, always 0
-/// @param principal the authenticated user; empty: none, or the cluster itself if `authRevision` is
-///   1
-/// @param authRevision revision of the users and roles at which the identity was proved; 0: no user
+/// @param principal the authenticated user. If it is empty, there is none, or the cluster itself
+///   acts if `authRevision` is 1
+/// @param authRevision revision of the users and roles at which the identity was proved, or 0 if
+///   there is no user
 /// @param proposedAtMillis wall clock of the proposer; it decides about no key and no user
-/// @param mainRevision the revision to use; 0: the next one at the time of application
+/// @param mainRevision the revision to use, or 0 for the next one at the time of application
 /// @param authorityTerm reserved, always 0
 /// @param resolvedRevision reserved, always 0
-/// @param needs the positions of other shards on which a step of a transaction depends; null:
-///   unknown
-/// @param key the idempotency key of a [Command.Change]; null: none
+/// @param needs the positions of other shards on which a step of a transaction depends, or null if
+///   they are unknown
+/// @param key the idempotency key of a [Command.Change], or null if it has none
 public record CommandEnvelope(
     long group,
     long shardEpoch,
@@ -38,13 +39,13 @@ public record CommandEnvelope(
     return of(group, request, Principal.NOBODY, proposedAtMillis, command);
   }
 
-  /// As [#of(long, RequestId, long, Command)], on behalf of `by`.
+  /// An envelope for `command` on behalf of the user `by`.
   public static CommandEnvelope of(
       long group, RequestId request, Principal by, long proposedAtMillis, Command command) {
     return of(group, request, by, proposedAtMillis, command, null);
   }
 
-  /// As [#of(long, RequestId, Principal, long, Command)], with the idempotency key of a change.
+  /// An envelope for `command` on behalf of the user `by`, with the idempotency key of a change.
   public static CommandEnvelope of(
       long group,
       RequestId request,

@@ -31,7 +31,7 @@ public enum CommandKind {
   RECLAIM(65, ClusterFeature.HISTORIES),
   AUTH(14, ClusterFeature.USERS),
 
-  /// As [#AUTH], for the changes that are stored by format 6 or later.
+  /// A change of users or sessions that is stored by format 6 or later.
   LOGIN_AUTH(50, ClusterFeature.HISTORIES),
   NOTICE(15, ClusterFeature.BASE),
   UPDATE_SHARD_MAP(16, ClusterFeature.KEYSPACES),
@@ -40,54 +40,57 @@ public enum CommandKind {
   RESOLVE(19, ClusterFeature.TRANSACTIONS),
   FORGET(20, ClusterFeature.TRANSACTIONS),
 
-  /// As [#UPDATE_SHARD_MAP], with a closed or a ranked keyspace. An older release must stop at this
-  /// command: it would refuse the row, and go on with another map than that of the other members.
+  /// An update of the shard map with a closed or a ranked keyspace. It has a number of its own so
+  /// that a release before format 3 stops here: that would refuse the row, and go on with another
+  /// map than the other members.
   CLOSED_SHARD_MAP(21, ClusterFeature.CLOSED_KEYSPACES),
   JOURNAL(22, ClusterFeature.JOURNALS),
   UPDATE_COPIES(23, ClusterFeature.JOURNALS),
   BACKUP_SCHEDULE(32, ClusterFeature.JOURNALS),
   HISTORY(43, ClusterFeature.HISTORIES),
-  /// As [#BACKUP_SCHEDULE], with further fields.
+  /// A change of a backup schedule, with the further fields that are stored by format 6.
   EXTENDED_SCHEDULE(44, ClusterFeature.HISTORIES),
   ENABLE_SHARD_GROWTH(36, ClusterFeature.GROWING_SHARDS),
   ADVANCE_SPLIT(37, ClusterFeature.GROWING_SHARDS),
   FILL_HALF(38, ClusterFeature.GROWING_SHARDS),
 
-  /// As [#CLOSED_SHARD_MAP], with a row about datacenters.
+  /// An update of the shard map with a row about datacenters.
   SITE_SHARD_MAP(34, ClusterFeature.DATACENTERS),
 
-  /// As [#CLOSED_SHARD_MAP], with the row of a declaration.
+  /// An update of the shard map with the row of a declaration.
   DECLARING_SHARD_MAP(42, ClusterFeature.DECLARATIONS),
 
-  /// As [#DECLARING_SHARD_MAP], for the binding of a certificate.
+  /// An update of the shard map with the binding of a certificate.
   BINDING_SHARD_MAP(73, ClusterFeature.TENANT_CERTIFICATES),
 
-  /// As [#DECLARING_SHARD_MAP], for time series in partitions.
+  /// An update of the shard map that declares time series in partitions.
   SERIES_SHARD_MAP(70, ClusterFeature.SERIES_PARTITIONS),
-  /// As [#CLOSED_SHARD_MAP], with the rate limit of a keyspace.
+  /// An update of the shard map with the rate limit of a keyspace.
   RATE_LIMITED_SHARD_MAP(76, ClusterFeature.TENANT_CERTIFICATES),
   FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION),
   SHADOW(72, ClusterFeature.SHADOWS),
   REVISION_AGES(77, ClusterFeature.REVISION_AGES),
-  /// As [#PREPARE] and [#DECIDE], with an add, which an older release would take for damage.
+  /// The preparation and the decision of a transaction with an add, stored by format 11.
   ADDING_PREPARE(78, ClusterFeature.ADDS),
   ADDING_DECIDE(79, ClusterFeature.ADDS),
-  /// As [#ADDING_PREPARE] and [#ADDING_DECIDE], with a lease that an older release would ignore.
+  /// The preparation and the decision of a transaction with an add that has a lease, stored by
+  /// format 12.
   EXPIRING_PREPARE(80, ClusterFeature.EXPIRING_ADDS),
   EXPIRING_DECIDE(81, ClusterFeature.EXPIRING_ADDS),
-  /// As [#EXPIRING_DECIDE], with all parts of a [CommitKey].
+  /// The decision of a transaction, with all parts of a [CommitKey].
   KEYED_DECIDE(82, ClusterFeature.KEYED_WRITES),
-  /// As [#CHANGE], after a [WriteKey].
+  /// A change of keys, which follows its [WriteKey].
   KEYED_CHANGE(83, ClusterFeature.KEYED_WRITES),
   FORGET_RESULTS(84, ClusterFeature.KEYED_WRITES),
   ARCHIVE_RESULTS(85, ClusterFeature.RESULT_ARCHIVE),
-  /// As [#RATE_LIMITED_SHARD_MAP], with the time for which a keyspace keeps idempotency keys.
+  /// An update of the shard map with the time for which a keyspace keeps idempotency keys.
   RETAINING_SHARD_MAP(86, ClusterFeature.RESULT_ARCHIVE),
-  /// As [#KEYED_DECIDE], with the result of a block.
+  /// The decision of a transaction, with a [CommitKey] and the result of a block.
   RESULT_DECIDE(87, ClusterFeature.RESULT_ARCHIVE),
-  /// As [#RESULT_DECIDE], for a resent commit whose outcome is kept apart.
+  /// The decision of a resent commit, whose outcome is kept apart. Its fields are those of
+  /// [#RESULT_DECIDE].
   RESENT_DECIDE(88, ClusterFeature.RESENT_OUTCOMES),
-  /// As [#KEYED_CHANGE], with a [BindingHolder].
+  /// A change of keys, with a [WriteKey] that has a [BindingHolder].
   HELD_BINDING(89, ClusterFeature.RESENT_OUTCOMES);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];

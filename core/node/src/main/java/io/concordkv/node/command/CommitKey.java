@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 /// The parts of the idempotency key of a commit. The commit protocol passes it on as bytes, and the
 /// coordinator's shard reads it. This class is internal.
 ///
-/// @param request 16 random bytes, the same in all copies of one request; empty: none
-/// @param fingerprint a checksum of the users and the content, or [#BLOCK]; 0: unknown
+/// @param request 16 random bytes, the same in all copies of one request, or empty if the key names
+///   no request
+/// @param fingerprint a checksum of the users and the content, [#BLOCK], or 0 if it is unknown
 /// @param claim null unless the application has chosen a key
 public record CommitKey(Bytes request, int fingerprint, @Nullable Claim claim) {
   /// The fingerprint of all runs of a transaction's block, whose content may differ.
@@ -24,10 +25,10 @@ public record CommitKey(Bytes request, int fingerprint, @Nullable Claim claim) {
 
   /// A chosen key. At most one of the commits with its id takes effect.
   ///
-  /// @param keyspace the keyspace whose shard with `bucket` must coordinate; 0: any shard, because
-  ///   all commits with this key have the same shards
-  /// @param writes false: the commit only looks the key up
-  /// @param result what the block wants its repetitions to learn; empty: nothing
+  /// @param keyspace the keyspace whose shard with `bucket` must coordinate. It is 0 if any shard
+  ///   may, because all commits with this key have the same shards
+  /// @param writes whether the commit writes. If not, it only looks the key up
+  /// @param result the result that repetitions of the block get, or empty if it has none
   public record Claim(WriteId id, int keyspace, int bucket, boolean writes, Bytes result) {}
 
   static boolean isLength(int bytes) {
@@ -42,12 +43,12 @@ public record CommitKey(Bytes request, int fingerprint, @Nullable Claim claim) {
     return !key.isEmpty() && isLength(key.length());
   }
 
-  /// Whether `key` has more than the random bytes, which are all that releases before 1.2 accept.
+  /// Whether `key` has more than the random bytes. Such a key is stored by format 13 or later.
   public static boolean isExtended(Bytes key) {
     return key.length() > REQUEST_BYTES;
   }
 
-  /// Whether `key` has the result of a block, which releases before format 14 reject.
+  /// Whether `key` has the result of a block, which is stored by format 14 or later.
   public static boolean hasResult(Bytes key) {
     return key.length() > CLAIMING_BYTES;
   }

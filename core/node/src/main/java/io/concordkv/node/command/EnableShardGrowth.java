@@ -4,7 +4,7 @@ import io.concordkv.base.codec.ByteWriter;
 import io.concordkv.node.protocol.ClusterFeature;
 
 /// Records in the default shard that all members know [ClusterFeature#GROWING_SHARDS]. From then on
-/// the feature works while members are down, and older releases refuse the data.
+/// the feature works while members are down, and releases before format 4 refuse the data.
 public record EnableShardGrowth() implements Command.TableChange {
   @Override
   public CommandKind kind() {

@@ -64,7 +64,7 @@ public final class EnvelopeCodec {
     return encodeBare(command, null);
   }
 
-  /// As [#encodeBare(Command)], with the idempotency key of a change.
+  /// Encodes a command without an envelope, with the idempotency key of a change.
   public static Bytes encodeBare(Command command, @Nullable WriteKey key) {
     var out = new ByteWriter(128).u8(kind(command, key));
     write(out, command, key);
@@ -90,7 +90,7 @@ public final class EnvelopeCodec {
     return hasHolder || kind == CommandKind.KEYED_CHANGE ? WriteKey.read(in, hasHolder) : null;
   }
 
-  /// The idempotency key of a command without an envelope; null: it has none.
+  /// The idempotency key of a command without an envelope, or null if it has none.
   public static @Nullable WriteKey bareKey(Bytes encoded) {
     var in = new ByteReader(encoded);
     return readKey(CommandKind.of(in.u8()), in);

@@ -20,7 +20,7 @@ public sealed interface JournalCommand extends Command.TableChange {
 
   /// Changes the role. The other fields count only if a standby becomes a primary.
   ///
-  /// @param floor the least new position; 0: positions continue, and records are stored
+  /// @param floor the least new position, or 0 if positions continue and records are stored
   /// @param bumpsRevision whether `floor` holds for the revision, too
   record SetRole(ShardRole role, long stamp, long floor, boolean bumpsRevision)
       implements JournalCommand {
@@ -39,7 +39,8 @@ public sealed interface JournalCommand extends Command.TableChange {
   /// Applies staged items, if `first` is the next number. Only small changes share a command.
   record Replay(long first, List<JournalItem> items) implements JournalCommand {}
 
-  /// As [Replay], for the staged piece of a base. Each replica reads it from its own state.
+  /// Applies the staged piece of a base with this number. Each replica reads it from its own state,
+  /// so the log does not carry it again.
   record LoadPiece(long number) implements JournalCommand {}
 
   /// Ends an intent in a standby, for its promotion.

@@ -15,7 +15,7 @@ public sealed interface ScheduleChange extends Command.TableChange {
 
   /// Stores the results of a schedule.
   ///
-  /// @param name empty: those of a backup without a schedule
+  /// @param name the name of the schedule, or empty for a backup without a schedule
   record Report(String name, TargetState state) implements ScheduleChange {}
 
   @Override

@@ -29,10 +29,10 @@ public sealed interface ShadowCommand extends Command.TableChange {
 
   /// Changes the mode, the owner and the report, if no other update came after `ifVersion`.
   ///
-  /// @param ifRevision the revision that the keyspace must have; 0: any
+  /// @param ifRevision the revision that the keyspace must have, or 0 if any revision is accepted
   /// @param copiesUsers whether the users are those of etcd
   /// @param millis the time of the member that has received the command
-  /// @param report the replicator's own state; empty: the shadow ends
+  /// @param report the replicator's own state, or empty if the shadow ends
   record Update(
       long owner,
       long ifVersion,
@@ -52,8 +52,9 @@ public sealed interface ShadowCommand extends Command.TableChange {
 
   /// Adds versions of a base, in the order of their revisions. It skips those that it has.
   ///
-  /// @param endRevision the revision of the complete base; 0: further versions follow
-  /// @param compactRevision that of the complete base; 0: never compacted
+  /// @param endRevision the revision of the complete base, or 0 if further versions follow
+  /// @param compactRevision the compact revision of the complete base, or 0 if it was never
+  ///   compacted
   record Load(long owner, List<ImportedVersion> versions, long endRevision, long compactRevision)
       implements ShadowCommand {}
 

@@ -8,6 +8,7 @@ public enum ShadowMode {
   LOADING,
   /// The replicator replays the changes of etcd. Clients have serializable reads and watches.
   FOLLOWING,
-  /// As [#FOLLOWING], but nothing changes: the clients return to etcd.
+  /// Clients have serializable reads and watches, but the data no longer changes: the clients
+  /// return to etcd.
   CLOSED
 }

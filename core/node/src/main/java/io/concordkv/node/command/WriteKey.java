@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param sequence its number in a slot; 0 for a chosen key
 /// @param fingerprint tells other requests with the same key from copies of this one
 /// @param keptAfter without a stored result, the write is executed only if the shard has all
-///   results after this log index. Its first request was sent later. -1: it is never executed
+///   results after this log index. Its first request was sent later. With -1, it is never executed
 /// @param holder null unless the change binds or releases a chosen key for one request
 public record WriteKey(
     WriteId id, long sequence, int fingerprint, long keptAfter, @Nullable BindingHolder holder) {

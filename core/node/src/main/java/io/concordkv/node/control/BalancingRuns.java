@@ -90,12 +90,26 @@ final class BalancingRuns {
     private final TreeSet<Long> moving = new TreeSet<>();
     private final TreeMap<Long, Integer> changes = new TreeMap<>();
     private final TreeMap<Long, Integer> refusals = new TreeMap<>();
+
+    /// The leaders that the last plan has chosen, by shard.
     private Map<Long, Long> offeredLeaders = new TreeMap<>();
+
+    /// The time of the last run.
     private long ranNanos;
+
+    /// The time of the last run that planned a change.
     private long movedNanos;
+
+    /// Whether a run of this series has moved replicas.
     private boolean movedReplicas;
+
+    /// Whether a change of the shard map is on its way through the log.
     private boolean submitting;
+
+    /// Whether the nodes were asked for new reports since the last run.
     private boolean asked;
+
+    /// Whether the series makes no further run.
     private boolean ended;
 
     Series(Kind kind, BalancingStrategy strategy, Function<ShardMap, List<PlacementNode>> nodes) {

@@ -70,7 +70,7 @@ public final class ClusterPlacement {
   /// A shard.
   ///
   /// @param keyspace the name of its keyspace
-  /// @param leader 0: unknown
+  /// @param leader the node that leads the shard, or 0 if it is unknown
   /// @param leaderless whether no connected node leads it
   /// @param members the nodes that vote at present; they follow the placement
   public record ShardState(

@@ -29,7 +29,7 @@ public interface ControlledShards {
   /// Sends `command` through the log of the default shard.
   void submit(Command.TableChange command, Runnable settled, Consumer<ConcordException> failed);
 
-  /// As [#submit], for a command that a later leader must not get. The default only calls
+  /// Proposes a command that a later leader must not get. The default implementation only calls
   /// [#submit].
   default void submitAsLeader(
       Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {

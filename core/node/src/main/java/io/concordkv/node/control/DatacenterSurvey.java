@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 public final class DatacenterSurvey implements NodeComponent {
   /// A datacenter.
   ///
-  /// @param name empty: the members without the label
+  /// @param name the name of the datacenter, or empty for the members without the label
   /// @param leaders the number of shards that its members lead
   /// @param dependents the keyspaces that stop without it, by the voters that response
   public record Site(String name, List<Peer> members, int leaders, List<String> dependents) {}

@@ -92,7 +92,8 @@ public final class KeyspaceChanges {
 
   /// Creates a keyspace together with its first declaration.
   ///
-  /// @param shards 0: an etcd keyspace; otherwise the tags of the keys select the shards
+  /// @param shards the number of shards, which the tags of the keys select, or 0 for an etcd
+  ///   keyspace
   public void createDeclared(
       String name,
       KeyspaceSettings settings,
@@ -115,7 +116,7 @@ public final class KeyspaceChanges {
 
   /// Creates a keyspace whose replicas follow `policy` from the start.
   ///
-  /// @param shards 0: an etcd keyspace, which ignores `partitioning`
+  /// @param shards the number of shards, or 0 for an etcd keyspace, which ignores `partitioning`
   public void create(
       String name,
       KeyspaceSettings settings,
@@ -244,7 +245,7 @@ public final class KeyspaceChanges {
     removal.drop(name, false, Reply.from(dropped -> reply.done(dropped.map()), reply::failed));
   }
 
-  /// As [#drop], but deletes the keyspace even if outcomes are lost with it.
+  /// Drops a keyspace, even if outcomes of transactions are lost with it.
   public void dropByForce(String name, Reply<ForcedDrop> reply) {
     removal.drop(name, true, reply);
   }
@@ -316,7 +317,8 @@ public final class KeyspaceChanges {
     changeUnguarded(map -> guard.apply(map, edit.apply(map)), reply);
   }
 
-  /// As [#change], for the restore or standby copy that the guard protects.
+  /// Applies the update that `edit` computes, without the guard. It is for the restore or standby
+  /// copy that the guard protects.
   public void changeUnguarded(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
     env.loop()
         .post(() -> changes.add(map -> survey.capacity().checked(map, edit.apply(map)), reply));

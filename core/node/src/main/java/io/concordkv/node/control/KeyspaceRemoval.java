@@ -64,7 +64,7 @@ final class KeyspaceRemoval {
       return env.clock().nanos() - startNanos > age.toNanos();
     }
 
-    /// The reason against the deletion; null: there is none. Asks for newer findings.
+    /// The reason against the deletion, or null if there is none. Asks for newer findings.
     @Nullable ConcordException obstacle() {
       check.ask(isOlderThan(ANSWER));
       return check.obstacle(isOlderThan(PATIENCE));
@@ -148,7 +148,7 @@ final class KeyspaceRemoval {
             }));
   }
 
-  /// A keyspace with an interrupted removal that can be deleted; null: there is none. On the
+  /// A keyspace with an interrupted removal that can be deleted, or null if there is none. On the
   /// leader.
   @Nullable KeyspaceDescriptor abandoned(ShardMap map) {
     long now = env.clock().nanos();

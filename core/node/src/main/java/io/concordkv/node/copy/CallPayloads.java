@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// Connects completions to encoded requests and responds.
+/// Connects completions to encoded requests and responses.
 public final class CallPayloads {
   private CallPayloads() {}
 

@@ -64,7 +64,10 @@ public final class ClusterDestination implements RestoreDestination {
   }
 
   private static final class Progress {
+    /// The state of the shard at the last commit.
     DestinationShard committed;
+
+    /// The number of items sent so far, including the committed ones.
     long items;
 
     /// The ends of the uncommitted bases and runs of records, by position.
@@ -276,7 +279,7 @@ public final class ClusterDestination implements RestoreDestination {
     send(call, CallPayloads.encode(request), null, CallPayloads.decoding(answer, reply));
   }
 
-  /// @param failedNanos the time of the first failure; null: there was none
+  /// @param failedNanos the time of the first failure, or null if no attempt has failed
   private void send(
       ClusterCall call, Bytes request, @Nullable Long failedNanos, Completion<Bytes> reply) {
     link.send(

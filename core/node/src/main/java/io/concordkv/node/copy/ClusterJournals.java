@@ -174,7 +174,8 @@ public final class ClusterJournals implements ClusterLink, NodeComponent {
     driver.sweep();
   }
 
-  /// As [ShadowMarks#sweep]. The marks must exist before the first copy begins. On the loop.
+  /// Corrects the mark of a shadow in the shard map, if `replica` leads. The marks must exist
+  /// before the first copy begins. On the loop.
   public void markShadow(JournalKeeper replica) {
     marks.sweep(replica);
   }

@@ -12,7 +12,7 @@ public interface ClusterLink {
   /// Sends a request. `reply` runs later, on the loop of the caller.
   void send(ClusterCall call, Bytes request, Completion<Bytes> reply);
 
-  /// As [#send], with the encoder of the request and the decoder of the response.
+  /// Sends a call whose request `request` encodes, and replies with the decoded response.
   default <T> void call(
       ClusterCall call,
       Consumer<ByteWriter> request,

@@ -137,7 +137,7 @@ public final class ClusterSource implements JournalSource {
         reply);
   }
 
-  /// The hash of the keys and their history up to `revision`; 0: the newest one.
+  /// The hash of the keys and their history up to `revision`, or up to the newest one if that is 0.
   public void hash(long shard, long revision, Completion<MvccStore.KeyspaceHash> reply) {
     call(ClusterCall.HASH, out -> out.varint(shard).varint(revision), ShardCalls::readHash, reply);
   }

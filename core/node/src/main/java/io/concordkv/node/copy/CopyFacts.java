@@ -6,8 +6,8 @@ import io.concordkv.node.journal.PairState;
 
 /// The state of a cluster that decides whether a copy may begin.
 ///
-/// @param usesJournals whether it has the format that older releases refuse
-/// @param encrypted whether the answering member encrypts its files
+/// @param usesJournals whether it has stored any state of a journal reader, a restore or a standby
+/// @param encrypted whether the responding member encrypts its files
 public record CopyFacts(
     long clusterId, boolean usesJournals, boolean encrypted, boolean restoring, PairState pair) {
   /// Those of this cluster.

@@ -286,7 +286,7 @@ final class DestinationCalls {
           } else if (!copies.destination().failure().isEmpty()) {
             throw refusal(copies.destination().failure());
           }
-          // An older command accepts no notes.
+          // Only a plan with an operator's request gets notes.
           reply.done(
               copies.destination().request() == null
                   ? Bytes.EMPTY

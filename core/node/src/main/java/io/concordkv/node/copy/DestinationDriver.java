@@ -56,6 +56,7 @@ public final class DestinationDriver {
   /// The id of the copy that the other fields belong to.
   private long task;
 
+  /// The last time at which the copy was new or in the phase `COPYING`.
   private long copyingNanos;
 
   /// The last replayed shard, so that the next round starts after it.
@@ -83,7 +84,7 @@ public final class DestinationDriver {
     copies = context.copies();
   }
 
-  /// The reason why the replay or the promotion is stuck; empty: none.
+  /// The reason why the replay or the promotion is stuck, or empty if neither is stuck.
   public String problem() {
     failures.keySet().removeIf(context.map()::wasDropped);
     return failures.isEmpty() ? problem : failures.firstEntry().getValue();

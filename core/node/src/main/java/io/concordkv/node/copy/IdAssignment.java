@@ -51,7 +51,7 @@ public final class IdAssignment implements NodeComponent {
 
   private HistoryChange assignment() {
     var random = new ByteReader(Bytes.wrap(context.env().entropy(2 * Long.BYTES)));
-    // Even and not 0: see HistoryIds.isFromBeforeFinalization.
+    // The id is even and not 0: see HistoryIds.isFromBeforeFinalization.
     long founding = (random.u64() | 2) & ~1L;
     var copies = context.copies();
     boolean upgraded = !founds && copies.isUsed() && !copies.pair().isRestored();

@@ -24,7 +24,7 @@ record IntentEnding(
     return cut.values().stream().anyMatch(each -> each.intents() > 0);
   }
 
-  /// @param floor the least revision of the changes; 0: revisions continue
+  /// @param floor the least revision of the changes, or 0 if revisions continue
   void run(long floor, Completion<Boolean> reply) {
     var open =
         cut.entrySet().stream()

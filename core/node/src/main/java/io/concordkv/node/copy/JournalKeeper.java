@@ -64,7 +64,7 @@ public final class JournalKeeper implements ShardComponent {
     outcomeNanos = shard.env().clock().nanos();
   }
 
-  /// 0: unknown.
+  /// The member that leads the shard, or 0 if it is unknown.
   long leader() {
     return shard.writes().steps().leadership().leader();
   }

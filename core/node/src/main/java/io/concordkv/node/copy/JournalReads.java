@@ -61,6 +61,8 @@ final class JournalReads {
             + state.auth().memoryBytes()
             + state.transactions().memoryBytes();
     long endNanos = env.clock().nanos();
+
+    /// The number of running reads, which keep this base open.
     int reading;
   }
 

@@ -49,7 +49,7 @@ public record JournalStatus(
         .varint(records)
         .flag(corrupt);
     if (shadow) {
-      // Older releases refuse further bytes, and no cluster with such a member has a shadow.
+      // The flag is optional in the format, and members of 1.2 omit it, too.
       out.flag(true);
     }
   }

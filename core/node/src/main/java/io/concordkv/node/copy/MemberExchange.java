@@ -57,7 +57,11 @@ final class MemberExchange {
     final Request request;
     final long endNanos;
     final Completion<Bytes> reply;
+
+    /// The timer of the next attempt, or null before the first one.
     @Nullable Timer timer;
+
+    /// The number of attempts to reach the leader, which selects the next member to try.
     int attempts;
 
     Open(Request request, long endNanos, Completion<Bytes> reply) {

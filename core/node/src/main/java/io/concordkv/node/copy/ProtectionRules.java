@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// @param target its hidden copy, or `default`
 /// @param replaced the present keyspace of this name
 /// @param original the present keyspace of which it is a copy
-/// @param guessed whether the command is of an older release, which does not name the original
+/// @param guessed whether the plan does not name the original: it is that of a proof, or was stored
+///   by format 5 or earlier
 record ProtectionRules(
     String name,
     KeyspaceDescriptor target,
@@ -38,7 +39,7 @@ record ProtectionRules(
     return Stream.concat(Stream.ofNullable(replaced), Stream.ofNullable(original));
   }
 
-  /// The protection to keep; null: the saved users apply. Throws if it cannot be kept.
+  /// The protection to keep, or null if the saved users apply. Throws if it cannot be kept.
   ///
   /// @param cluster the users of `default`
   /// @param tenants the users of the [#models] that have their own
@@ -199,7 +200,7 @@ record ProtectionRules(
   /// Names the users that a restore of `default` would admit to this sharded keyspace. Throws if a
   /// role would gain permissions in a namesake of the saved keyspace.
   ///
-  /// @param present null: no keyspace has the name
+  /// @param present the current keyspace with this name, or null if there is none
   /// @param same whether `present` is the saved keyspace
   static String returningAccess(
       String name, @Nullable KeyspaceDescriptor present, boolean same, SavedRoles roles) {

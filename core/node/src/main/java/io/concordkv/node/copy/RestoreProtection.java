@@ -78,8 +78,8 @@ final class RestoreProtection {
     return all;
   }
 
-  /// An older command sends only the saved id, which changes with each restore. So its new copy
-  /// counts as one of `default`, if that has authentication.
+  /// A plan that was stored by format 5 or earlier has only the saved id, which changes with each
+  /// restore. So its new copy counts as one of `default`, if that has authentication.
   private @Nullable KeyspaceDescriptor original(
       ShardMap map, RestoreDestination.Plan plan, ClusterCatalog.Keyspace source) {
     var request = context.copies().destination().request();
@@ -191,8 +191,8 @@ final class RestoreProtection {
             .after(guard -> CallPayloads.attempt(reply, () -> reply.done(access.apply(guard)))));
   }
 
-  /// The keyspace that counts only because it has the saved name; null: none does. The users of
-  /// `default` are those of the cluster, so they stay when a restore replaces it.
+  /// The keyspace that counts only because it has the saved name, or null if there is none. The
+  /// users of `default` are those of the cluster, so they stay when a restore replaces it.
   private @Nullable KeyspaceDescriptor stranger(
       ProtectionRules rules,
       String original,
@@ -214,7 +214,7 @@ final class RestoreProtection {
         .anyMatch(shard -> shard.cursorId() == saved.cursorId());
   }
 
-  /// Repeats the check of [#preview]: an older command omits it, and the name may have changed
+  /// Repeats the check of [#preview], because a caller can omit it, and the name may have changed
   /// hands since. The cluster does not store the ids of the saved cluster.
   private void requireOwner(
       ProtectionRules rules, ProtectionRules.@Nullable Guard guard, AuthCopy users) {
@@ -264,7 +264,7 @@ final class RestoreProtection {
     FanOut.all(due, (rules, each) -> protect(rules, stamp, false, each), reply);
   }
 
-  /// 0: the keyspace was dropped.
+  /// The shard that has the users of a keyspace, or 0 if the keyspace was dropped.
   private long shardOf(KeyspaceDescriptor keyspace) {
     return isDefault(keyspace)
         ? new TrialCopy(context).shard()

@@ -63,12 +63,12 @@ public final class ShardCalls {
         reply);
   }
 
-  /// Closes the promoted copy of a shadow. An older release does not respond.
+  /// Closes the promoted copy of a shadow.
   void closeCopy(long shard, Completion<JournalStatus> reply) {
     call(shard, MemberCall.CLOSE_COPY, _ -> {}, JournalStatus::read, reply);
   }
 
-  /// Reads the users and roles linearizably. An older release does not respond.
+  /// Reads the users and roles linearizably.
   public void users(long shard, Completion<AuthCopy> reply) {
     call(shard, MemberCall.USERS, _ -> {}, AuthCopy::decode, reply);
   }
@@ -89,7 +89,7 @@ public final class ShardCalls {
         reply);
   }
 
-  /// @param revision 0: the newest one
+  /// @param revision the last revision that the hash covers, or 0 for the newest one
   public void hash(long shard, long revision, Completion<MvccStore.KeyspaceHash> reply) {
     call(shard, MemberCall.HASH, out -> out.varint(revision), ShardCalls::readHash, reply);
   }

@@ -88,7 +88,8 @@ public final class ConsistentCuts implements NodeComponent {
                 suspect(keyspace, waited, node -> node == self || transport.connected(node)));
   }
 
-  /// The shard that keeps a cut from starting if no coordinator has named one; 0: unknown.
+  /// The shard that keeps a cut from starting if no coordinator has named one. Returns 0 if it is
+  /// unknown.
   private long suspect(int keyspace, Duration waited, LongPredicate reached) {
     var shards = map.get().shardsOf(keyspace);
     boolean silent = !shards.isEmpty() && waited.compareTo(SILENCE) >= 0;

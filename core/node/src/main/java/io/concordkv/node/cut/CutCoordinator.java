@@ -75,6 +75,8 @@ final class CutCoordinator {
     final TreeSet<Long> missing = new TreeSet<>();
 
     Step step = Step.PROBE;
+
+    /// The time at which the probe ended and the pause of the shards began.
     long pauseStartNanos;
   }
 

@@ -34,6 +34,8 @@ final class CutRequests {
     final CutMessage.Request request;
     final List<Call> served;
     final List<Call> later = new ArrayList<>();
+
+    /// The shard that was last named as the obstacle, or 0 if none was.
     long obstacle;
 
     Open(CutMessage.Request request, List<Call> served) {
@@ -42,7 +44,8 @@ final class CutRequests {
     }
   }
 
-  /// @param suspects returns the probable obstacle in a keyspace after a wait; 0: none
+  /// @param suspects returns the shard that probably blocks a keyspace after a wait, or 0 if there
+  ///   is none
   CutRequests(
       Env env, CutLinks links, LongSupplier numbers, ToLongBiFunction<Integer, Duration> suspects) {
     this.suspects = suspects;

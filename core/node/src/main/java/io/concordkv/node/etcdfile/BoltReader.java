@@ -42,7 +42,7 @@ final class BoltReader {
   private final long pages;
   private final long root;
 
-  /// @param root the page of the bucket; 0: `inline` has it
+  /// @param root the page of the bucket, or 0 if the bucket is stored in `inline`
   private record Bucket(long root, Bytes inline) {}
 
   BoltReader(StoredFile file) {
@@ -167,9 +167,17 @@ final class BoltReader {
   /// A cursor over the rows of a bucket. It starts before the first one.
   final class Rows {
     private final ArrayDeque<Place> path = new ArrayDeque<>();
+
+    /// The key of the current row.
     private Bytes key = Bytes.EMPTY;
+
+    /// The value of the current row.
     private Bytes value = Bytes.EMPTY;
+
+    /// Whether the current row is a nested bucket.
     private boolean nested;
+
+    /// The number of visited pages. More than the file has would prove a cycle.
     private long visited;
 
     private static final class Place {

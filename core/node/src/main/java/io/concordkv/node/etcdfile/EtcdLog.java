@@ -74,8 +74,14 @@ public final class EtcdLog {
   private static final class RestoredLog {
     private final CRC32C checksum = new CRC32C();
     private final List<Member> members = new ArrayList<>();
+
+    /// The member id in the log's metadata.
     private long member;
+
+    /// The cluster id in the log's metadata.
     private long cluster;
+
+    /// The index of the last snapshot record.
     private long snapshotIndex;
 
     /// Returns false if no restoration writes this record.

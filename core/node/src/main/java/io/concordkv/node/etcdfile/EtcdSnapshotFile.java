@@ -39,7 +39,7 @@ public final class EtcdSnapshotFile implements AutoCloseable {
     return of(files.open(path, FileSystem.Mode.READ));
   }
 
-  /// As [#open], for an open file. The result closes it, and so does a failure.
+  /// Reads a snapshot from an open file. The result closes the file, and so does a failure.
   public static EtcdSnapshotFile of(StoredFile file) {
     boolean opened = false;
     try {
@@ -137,12 +137,13 @@ public final class EtcdSnapshotFile implements AutoCloseable {
     return Bytes.EMPTY;
   }
 
-  /// The compact revision up to which superseded versions are deleted; -1: never compacted.
+  /// The compact revision up to which superseded versions are deleted, or -1 if the store was never
+  /// compacted.
   public long finishedCompaction() {
     return compaction(EtcdRows.FINISHED_COMPACTION);
   }
 
-  /// The last compact revision; -1: never compacted.
+  /// The last compact revision, or -1 if the store was never compacted.
   public long compactRevision() {
     return Math.max(finishedCompaction(), compaction(EtcdRows.SCHEDULED_COMPACTION));
   }
@@ -152,7 +153,8 @@ public final class EtcdSnapshotFile implements AutoCloseable {
     return revision.isEmpty() ? -1 : EtcdRows.Revision.read(revision).main();
   }
 
-  /// Gives each lease to `consumer`, with the remaining seconds of its last checkpoint; 0: none.
+  /// Gives each lease to `consumer`, with the remaining seconds of its last checkpoint, or 0 if it
+  /// has no checkpoint.
   public void eachLeaseWithTime(ObjLongConsumer<StoredLease> consumer) {
     var rows = database.rows(EtcdRows.LEASE);
     while (rows.next()) {
@@ -212,6 +214,8 @@ public final class EtcdSnapshotFile implements AutoCloseable {
   /// A cursor over all versions in the order of their revisions. It starts before the first one.
   public final class Versions {
     private final BoltReader.Rows rows = database.rows(EtcdRows.KEY);
+
+    /// The revision of the last row that was read.
     private EtcdRows.Revision at = new EtcdRows.Revision(0, 0, false);
 
     /// Goes to the next version; false at the end.

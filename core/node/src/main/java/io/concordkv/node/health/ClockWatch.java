@@ -83,7 +83,8 @@ public final class ClockWatch implements NodeComponent {
     downtimeMillis = Math.max(0, steady.stepMillis());
   }
 
-  /// Replaces a missing record of the last run by a time that the cluster has stored; 0: none.
+  /// Replaces a missing record of the last run by a time that the cluster has stored.
+  /// `storedMillis` is 0 if the cluster has none.
   public void continueFrom(long storedMillis) {
     // A recent time confirms nothing, since the current clock may have written it.
     if (!steady.isKnown()
@@ -173,7 +174,7 @@ public final class ClockWatch implements NodeComponent {
     }
   }
 
-  /// A time that has certainly passed, in milliseconds since 1970; 0: retention must wait.
+  /// A time that has certainly passed, in milliseconds since 1970, or 0 if retention must wait.
   public long retentionMillis() {
     long own = steady.retentionMillis();
     long common = Math.min(own, medianMillis(own));

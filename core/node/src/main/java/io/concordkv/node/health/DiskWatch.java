@@ -93,7 +93,7 @@ public final class DiskWatch implements NodeComponent {
     }
   }
 
-  /// The error for writes; null: this member accepts them.
+  /// The error for writes, or null if this member accepts them.
   public @Nullable ConcordException refusal() {
     var code = ErrorCode.FILES_LOST;
     return loss == null ? null : new ConcordException(code, code.message() + ": " + loss.text());

@@ -45,7 +45,7 @@ public final class ShardConditions implements ShardComponent {
     return Stream.of(stall(), space.get()).filter(Objects::nonNull).toList();
   }
 
-  /// The condition that stops all writes here; null: none.
+  /// The condition that stops all writes here, or null if there is none.
   public @Nullable MemberCondition stall() {
     var own = ownStall();
     if (own != null || leadership.leader() == 0 || !isLong(progress.commitWait())) {
@@ -79,7 +79,8 @@ public final class ShardConditions implements ShardComponent {
     observer.accept(follows);
   }
 
-  /// As [#observeFollowing(Consumer)], until `owner` ends.
+  /// Reports whether this replica leads, or follows a leader without a stall: now and at each
+  /// change, until `owner` ends.
   public void observeFollowing(Lifetime owner, Consumer<Boolean> observer) {
     owner.register(observers, observer);
     observer.accept(follows);

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// The result of an applied step, and its changes of keys.
 ///
 /// @param writes the mutations that `changes` has the outcomes of
-/// @param withSums the step with puts in place of its adds; null: use the step in the log
+/// @param withSums the step with puts in place of its adds, or null if the step in the log applies
+///   as it is
 public record AppliedStep(
     StepResult result,
     MvccStore.Applied changes,

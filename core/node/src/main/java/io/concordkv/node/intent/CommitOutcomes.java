@@ -37,7 +37,7 @@ final class CommitOutcomes {
   /// The results of single adds; empty before the first one.
   private long[] sums = new long[0];
 
-  /// The fingerprints of the commits; 0: unknown.
+  /// The fingerprints of the commits. An unknown one is 0.
   private int[] fingerprints = new int[MIN_CAPACITY];
 
   /// The slot of the oldest outcome.
@@ -46,7 +46,7 @@ final class CommitOutcomes {
   /// The number of outcomes.
   private int size;
 
-  /// Positions in the ring plus one; 0: free.
+  /// Positions in the ring plus one. A free slot has 0.
   private int[] table = new int[2 * MIN_CAPACITY];
 
   int size() {
@@ -62,13 +62,13 @@ final class CommitOutcomes {
     return size == 0;
   }
 
-  /// Whether the commit with this key took effect; null: unknown.
+  /// Whether the commit with this key took effect, or null if its outcome is unknown.
   @Nullable Boolean find(Bytes key) {
     int place = place(key);
     return place < 0 ? null : (stored[place] & COMMITTED) != 0;
   }
 
-  /// The result of the single add with this key; null: there is none.
+  /// The result of the single add with this key, or null if there is none.
   @Nullable Long sum(Bytes key) {
     int place = place(key);
     return place < 0 || (stored[place] & HAS_SUM) == 0 ? null : sums[place];

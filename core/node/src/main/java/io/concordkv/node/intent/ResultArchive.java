@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param clockSeconds a time that leaders advance, and that outlasts restarts and copies
 /// @param next the number of the next generation
-/// @param split the lower half of the split in which the newest generation began; 0: none
+/// @param split the lower half of the split in which the newest generation began, or 0 if it began
+///   outside a split
 /// @param generations the oldest first
 public record ResultArchive(long clockSeconds, int next, long split, List<Generation> generations) {
   public static final ResultArchive NONE = new ResultArchive(0, 0, 0, List.of());
@@ -83,7 +84,7 @@ public record ResultArchive(long clockSeconds, int next, long split, List<Genera
 
   /// Returns the archive after `command`, and adds its changes to `batch`.
   ///
-  /// @param lowerHalf that of the running split; 0: none
+  /// @param lowerHalf the lower half of the running split, or 0 if no split is running
   ResultArchive apply(
       ArchiveResults command, Map<WriteId, WriteResult> moved, long lowerHalf, WriteBatch batch) {
     long now = Math.max(clockSeconds, command.clockSeconds());

@@ -42,12 +42,12 @@ public final class StoredOutcomes {
     return CommitOutcomes.ENTRY_BYTES * (ofFirstRequests.size() + ofResends.size());
   }
 
-  /// Whether the commit with this key took effect; null: unknown.
+  /// Whether the commit with this key took effect, or null if its outcome is unknown.
   @Nullable Boolean find(Bytes key) {
     return key.isEmpty() ? null : tableWith(key).find(key);
   }
 
-  /// The result of the single add with this key; null: there is none.
+  /// The result of the single add with this key, or null if there is none.
   @Nullable Long sum(Bytes key) {
     return tableWith(key).sum(key);
   }

@@ -168,8 +168,8 @@ public final class StoredTransactions implements TransactionState {
     return !tables.isEmpty();
   }
 
-  /// The reason why an intent excludes `change`, which is no step of a transaction; null: none. The
-  /// sender may try again.
+  /// The reason why an intent excludes `change`, which is no step of a transaction. Returns null if
+  /// no intent does. The sender may try again.
   public @Nullable ErrorCode refusal(Mutation change) {
     if (tables.holder(IntentLocks.NONE, change) == null) {
       return null;
@@ -188,12 +188,12 @@ public final class StoredTransactions implements TransactionState {
     tables.inherit(key, value, index, batch);
   }
 
-  /// Whether the commit with this key took effect; null: unknown.
+  /// Whether the commit with this key took effect, or null if its outcome is unknown.
   public @Nullable Boolean outcome(Bytes idempotencyKey) {
     return tables.outcomes.find(idempotencyKey);
   }
 
-  /// The result of the single add with this key; null: unknown.
+  /// The result of the single add with this key, or null if it is unknown.
   public @Nullable Long sum(Bytes idempotencyKey) {
     var sum = tables.outcomes.sum(idempotencyKey);
     var claim = sum == null ? CommitKey.of(idempotencyKey).claim() : null;
@@ -203,7 +203,8 @@ public final class StoredTransactions implements TransactionState {
         : Long.valueOf(new ByteReader(earlier.details()).u64());
   }
 
-  /// The result of the block that has committed with the chosen key in this key; empty: none.
+  /// The result of the block that has committed with the chosen key in this key, or empty if there
+  /// is none.
   public Bytes blockResult(Bytes idempotencyKey) {
     var claim = CommitKey.of(idempotencyKey).claim();
     var earlier = claim == null ? null : tables.results.find(claim.id());
@@ -252,12 +253,13 @@ public final class StoredTransactions implements TransactionState {
     return tables.memoryBytes();
   }
 
-  /// A transaction whose pending writes a linearizable read must wait for; null: none.
+  /// A transaction whose pending writes a linearizable read must wait for, or null if there is
+  /// none.
   public @Nullable TransactionId reader(RangeQuery query) {
     return tables.hasIntents() ? tables.locks().reader(IntentLocks.NONE, query) : null;
   }
 
-  /// A transaction whose intent excludes `change`; null: none.
+  /// A transaction whose intent excludes `change`, or null if there is none.
   public @Nullable TransactionId holder(Mutation change) {
     return tables.holder(IntentLocks.NONE, change);
   }
@@ -290,7 +292,7 @@ public final class StoredTransactions implements TransactionState {
     };
   }
 
-  /// As [#plan(CommandEnvelope)], for a step that the source of this copy has accepted.
+  /// Plans a step that the source of this copy has accepted.
   public StepPlan planReplay(CommandEnvelope envelope) {
     return switch (envelope.command()) {
       case Command.Prepare prepare ->
@@ -329,7 +331,7 @@ public final class StoredTransactions implements TransactionState {
     return decide.abort() ? new StepResult.Failed(-1) : early(envelope, decide.part());
   }
 
-  /// The result of an earlier request with this key; null: there was none.
+  /// The result of an earlier request with this key, or null if there was none.
   private @Nullable StepResult known(Bytes idempotencyKey) {
     var outcome = tables.outcomes.find(idempotencyKey);
     if (outcome == null) {
@@ -340,7 +342,7 @@ public final class StoredTransactions implements TransactionState {
     return outcome ? new StepResult.CommittedEarlier() : new StepResult.Failed(-1);
   }
 
-  /// The result of a commit after another one with its chosen key; null: there was none.
+  /// The result of a commit after another one with its chosen key, or null if there was none.
   private @Nullable StepResult claimed(CommitKey key, Principal by, Operation.GuardedCommit part) {
     var claim = key.claim();
     var earlier = claim == null ? null : tables.results.find(claim.id());
@@ -372,7 +374,7 @@ public final class StoredTransactions implements TransactionState {
   }
 
   /// The reason why `by` must not write or lock the keys of `part`: a permission, an alarm or a
-  /// limit. Null: there is none.
+  /// limit. Returns null if there is none.
   public @Nullable ErrorCode refusal(Principal by, Operation.GuardedCommit part) {
     var refused = rules.enabled() ? rules.refusal(by, part) : null;
     if (refused == null) {
@@ -453,8 +455,8 @@ public final class StoredTransactions implements TransactionState {
     return unchanged(result);
   }
 
-  /// A journal has an add as the put of its sum. Older releases store no sum for a put, so this
-  /// holds only for keys that they do not accept.
+  /// A journal has an add as the put of its sum. Decisions stored by format 12 or earlier record no
+  /// sum for a put, so only those with an extended key count.
   private static boolean mayBeSingleAdd(Command.Decide decide) {
     var part = decide.part();
     return decide.participants().isEmpty()
@@ -555,7 +557,8 @@ public final class StoredTransactions implements TransactionState {
     return tables.copies();
   }
 
-  /// The version of the shard map that a leader needs for work on transactions; 0: any.
+  /// The version of the shard map that a leader needs for work on transactions, or 0 if any version
+  /// suffices.
   public long fence() {
     return tables.fence();
   }

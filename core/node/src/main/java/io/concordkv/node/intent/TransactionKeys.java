@@ -75,13 +75,13 @@ public final class TransactionKeys {
         : key;
   }
 
-  /// The key of an outcome ends with the result of a single add. Older releases ignore it there,
-  /// whereas they would reject a longer value in a backup.
+  /// The key of an outcome ends with the result of a single add. It is stored there by format 11 or
+  /// later, so that the value keeps its length.
   static Bytes withSum(Bytes outcome, @Nullable Long sum) {
     return sum == null ? outcome : outcome.plus(new ByteWriter(Long.BYTES).u64(sum).finish());
   }
 
-  /// The result of a single add in the key of an outcome; null: it has none.
+  /// The result of a single add in the key of an outcome, or null if it has none.
   static @Nullable Long sum(Bytes outcome) {
     int afterIndex = outcome.length() - PREFIX_BYTES - Long.BYTES;
     return afterIndex % CommitOutcomes.KEY_BYTES == Long.BYTES
@@ -209,7 +209,7 @@ public final class TransactionKeys {
     return (key.fingerprint() == 0 ? out : out.u32(key.fingerprint())).finish();
   }
 
-  /// The fingerprint in the value of an outcome; 0: it has none.
+  /// The fingerprint in the value of an outcome, or 0 if it has none.
   static int fingerprint(Bytes outcome) {
     return outcome.length() == OUTCOME_BYTES
         ? 0

@@ -68,6 +68,7 @@ public final class WriteResults {
   /// The log index up to which results may be missing, or 0.
   private long gap;
 
+  /// The log index of the last gap that concerns all shards, or 0. Only shard 1 has it.
   private long clusterGap;
 
   private static ByteWriter key(int kind) {
@@ -87,7 +88,7 @@ public final class WriteResults {
   }
 
   /// Prepares [#find] for `ids`. Run the supplier on a worker, since it blocks, and its result on
-  /// the loop. Null: nothing has to be read.
+  /// the loop. Returns null if nothing has to be read.
   public @Nullable Supplier<Runnable> prefetch(Iterable<WriteId> ids, Engine engine) {
     if (fetched.size() > MAX_FETCHED) {
       fetched.clear();
@@ -117,7 +118,7 @@ public final class WriteResults {
     return archive;
   }
 
-  /// The reason why a write with this key is not executed; null: it is its first copy.
+  /// The reason why a write with this key is not executed, or null if this is its first copy.
   public @Nullable ErrorCode refusal(WriteKey key) {
     var known = find(key.id());
     var held = HeldBinding.of(known);
@@ -175,12 +176,13 @@ public final class WriteResults {
     chosenBytes += result.isOfSlot() ? 0 : sign * result.memoryBytes();
   }
 
-  /// The index of the last gap; 0: it has expired.
+  /// The index of the last gap, or 0 if it has expired.
   public long gap() {
     return gap;
   }
 
-  /// As [#gap], for all shards of the cluster. Only shard 1 has it.
+  /// The index of the last gap that concerns all shards of the cluster, or 0 if there is none. Only
+  /// shard 1 has it.
   public long clusterGap() {
     return clusterGap;
   }
@@ -204,7 +206,7 @@ public final class WriteResults {
     return index;
   }
 
-  /// @param lowerHalf that of the running split; 0: none
+  /// @param lowerHalf the lower half of the running split, or 0 if no split is running
   public void expire(ResultExpiry command, long lowerHalf, WriteBatch batch) {
     var removed = new LinkedHashMap<WriteId, WriteResult>();
     while (!results.isEmpty() && results.firstEntry().getValue().index() <= command.upTo()) {
@@ -240,7 +242,7 @@ public final class WriteResults {
         clusterGap == 0 || clusterGap > command.upTo() ? clusterGap : write(CLUSTER_GAP, 0, batch);
   }
 
-  /// The lowest index of a recent result or a gap; 0: the shard has neither.
+  /// The lowest index of a recent result or a gap, or 0 if the shard has neither.
   public long oldest() {
     long oldest = results.isEmpty() ? 0 : results.firstEntry().getValue().index();
     for (long each : new long[] {gap, clusterGap}) {

@@ -45,7 +45,7 @@ public final class ClusterFounding {
     this.calls = calls;
   }
 
-  /// @param expected the number of members; 0: one for each URL
+  /// @param expected the number of members, or 0 for one member for each URL
   /// @param calls blocks, and returns the responses from all addresses of a URL
   public static Outcome attempt(
       List<String> urls, int expected, BiFunction<String, JoinMessage, List<JoinMessage>> calls) {

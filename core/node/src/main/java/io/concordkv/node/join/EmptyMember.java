@@ -24,7 +24,8 @@ public final class EmptyMember {
   /// The leader's peer URLs, once a member has named them.
   private List<String> leaderUrls = List.of();
 
-  /// The last reason from a member; empty: this process has met no cluster.
+  /// The last reason for which a member has not admitted this process, or empty if it has met no
+  /// cluster.
   private String obstacle = "";
 
   /// The identity with which the node starts, or null until it is admitted or founds the cluster.

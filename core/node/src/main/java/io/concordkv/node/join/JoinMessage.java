@@ -24,7 +24,7 @@ public sealed interface JoinMessage {
 
   /// A cluster exists, but the candidate has to ask again.
   ///
-  /// @param leaderUrls the peer URLs of the leader; empty: none is known
+  /// @param leaderUrls the peer URLs of the leader, or empty if no leader is known
   record Pending(String reason, List<String> leaderUrls) implements JoinMessage {}
 
   /// The candidate is a member.

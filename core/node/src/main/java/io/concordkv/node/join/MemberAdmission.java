@@ -33,7 +33,7 @@ public final class MemberAdmission {
   /// Whether a change of members is running. At most one is.
   private boolean changing;
 
-  /// The candidate of the last change, and the failure of that change; empty: none.
+  /// The id of the candidate of the last change, or 0 before the first change.
   private long lastCandidate;
 
   /// The error of the last change, or empty.

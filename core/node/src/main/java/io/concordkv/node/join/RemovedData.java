@@ -92,7 +92,7 @@ public final class RemovedData {
     }
   }
 
-  /// Deletes a name, and never the target of a link. False: it is a directory with entries.
+  /// Deletes a name, and never the target of a link. Returns false for a directory with entries.
   private static boolean unlink(FileSystem files, String path) {
     try {
       files.delete(path);

@@ -57,8 +57,8 @@ public final class ReplicaCatchUp {
     return catchUp;
   }
 
-  /// Reports the awaited keyspaces or voters to `then`, on the loop; empty: none. Any thread may
-  /// call it.
+  /// Reports the awaited keyspaces or voters to `then`, on the loop. The text is empty if the wait
+  /// has ended. Any thread may call it.
   public void check(Consumer<String> then) {
     env.loop().post(() -> check(POLLS_OF_PROBE, then));
   }

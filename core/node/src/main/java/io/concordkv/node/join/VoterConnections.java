@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /// follow the third member, but have no quorum if it stops, too.
 final class VoterConnections {
   /// Longer than the usual DNS caches. There must be a limit, because a frozen process keeps its
-  /// connections and accepts no new ones, and an older release reports all members as connected.
+  /// connections and accepts no new ones.
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private static final Duration RETRY = Duration.ofMillis(500);
@@ -41,7 +41,7 @@ final class VoterConnections {
     survey();
   }
 
-  /// The reason to wait; empty: none.
+  /// The reason to wait, or empty if the wait has ended.
   String problem() {
     return problem;
   }

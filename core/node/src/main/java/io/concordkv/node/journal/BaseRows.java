@@ -46,7 +46,7 @@ public final class BaseRows {
   /// Room for the two lengths of the last row of a piece, which its limit does not count.
   private static final int LENGTHS_BYTES = 20;
 
-  /// @param next the first key of the next piece; empty: this is the last piece
+  /// @param next the first key of the next piece, or empty if this is the last piece
   public record Page(JournalItem.BasePiece piece, Bytes next) {}
 
   private BaseRows() {}
@@ -112,7 +112,7 @@ public final class BaseRows {
     return sizes.getSum();
   }
 
-  /// @param withUsers false: the shard keeps its users and roles
+  /// @param withUsers whether the users and roles are replaced. If not, the shard keeps its own
   public static void write(
       JournalItem.BasePiece piece, long index, boolean withUsers, WriteBatch batch) {
     if (piece.number() == 0) {

@@ -270,7 +270,8 @@ public final class ClusterCopies {
     return pair.role().serves();
   }
 
-  /// The present restore with its next step, for operators; empty: there is none.
+  /// Describes the current restore with its next step, for operators. Returns an empty text if
+  /// there is none.
   public String describeRestore() {
     if (!destination.isRestoring()) {
       return "";

@@ -10,11 +10,11 @@ import java.util.TreeMap;
 ///
 /// @param source its id in the source
 /// @param keyspace the id of its keyspace in the source
-/// @param local the id of its copy; 0: it was dropped before it had one
+/// @param local the id of its copy, or 0 if it was dropped before it had one
 /// @param items the number of staged items up to the cut
 /// @param position [ShardPositions#ABSENT] before its first base
-/// @param newestMillis the latest time of its items; 0: unknown; negative: the fingerprint of its
-///   last record. Only the row has it
+/// @param newestMillis the latest time of its items, or 0 if that is unknown. A negative value is
+///   the fingerprint of its last record. Only the row has this field
 public record DestinationShard(
     long source,
     int keyspace,
@@ -55,7 +55,8 @@ public record DestinationShard(
     return new ShardPositions(positions);
   }
 
-  /// As [#cut], with the known fingerprints of the last records under the negated ids.
+  /// The positions of `shards` by their ids in the source, and the known fingerprints of their last
+  /// records under the negated ids.
   public static ShardPositions cutWithFingerprints(Collection<DestinationShard> shards) {
     var entries = new TreeMap<>(cut(shards).byShard());
     shards.stream()

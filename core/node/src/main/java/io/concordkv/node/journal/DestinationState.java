@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param task counts the copies; hidden keyspaces have it in their names
 /// @param job the stamp of the only job that may stage and commit
-/// @param plan of a restore; null: the cluster is a standby
-/// @param floor the least position after the promotion; 0: positions continue
+/// @param plan the plan of a restore, or null if the cluster is a standby
+/// @param floor the least position after the promotion, or 0 if positions continue
 /// @param committed the transactions with a record in shards that a restore leaves out
 /// @param failure the reason why the copy was cancelled, or is unusable
 public record DestinationState(
@@ -65,7 +65,7 @@ public record DestinationState(
     return new DestinationState(Phase.SETTLING, task, job, plan, leastPosition, committed, failure);
   }
 
-  /// @param flaw empty: none
+  /// @param flaw the failure to report at the end, or empty if there is none
   public DestinationState open(String flaw) {
     return new DestinationState(Phase.OPENING, task, job, plan, floor, committed, flaw);
   }

@@ -58,7 +58,7 @@ public final class JournalKeys {
     return (key.at(0) == RECORD ? "record " : "staged item ") + new ByteReader(key.slice(5)).u64();
   }
 
-  /// The time of a record; 0: it is not stored.
+  /// The time of a record, or 0 if it is not stored.
   public static long recordMillis(View view, long position) {
     var row = view.get(record(position));
     return row != null && JournalItem.read(new ByteReader(row)) instanceof JournalItem.Change change
@@ -66,7 +66,7 @@ public final class JournalKeys {
         : 0;
   }
 
-  /// Reads a staged item; null: there is none. Blocks, and closes `view`.
+  /// Reads a staged item, or returns null if there is none. Blocks, and closes `view`.
   public static @Nullable JournalItem readStaged(View view, long number) {
     try (view) {
       var row = view.get(staged(number));

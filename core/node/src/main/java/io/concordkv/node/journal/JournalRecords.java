@@ -57,7 +57,7 @@ public final class JournalRecords {
     };
   }
 
-  /// The step that repeats the effect of an applied one without any check; null: its effect is
+  /// The step that repeats the effect of an applied one without any check, or null if its effect is
   /// local.
   public static Command.@Nullable TransactionStep effect(
       Command.TransactionStep step, StepResult result) {
@@ -78,7 +78,8 @@ public final class JournalRecords {
     };
   }
 
-  /// @param needs null: unknown
+  /// @param needs the positions of other shards on which the record depends, or null if they are
+  ///   unknown
   public static JournalItem of(
       long position, long millis, long revision, Command command, @Nullable ShardPositions needs) {
     return of(position, millis, revision, command, needs, null);

@@ -12,7 +12,8 @@ import io.concordkv.node.command.StoredNames;
 /// @param peer the local name of the other cluster. With the role `ALONE`, it is the cluster that
 ///   expects this new one, or a former standby that may still fail over
 /// @param wantedFenceMillis the fence that a standby asks for
-/// @param fenceMillis the fence that the primary obeys, as far as this cluster knows; 0: none
+/// @param fenceMillis the fence that the primary obeys, as far as this cluster knows, or 0 if there
+///   is none
 /// @param attempt the number of the last switchover that was asked for or begun. In a new cluster
 ///   that waits, the generation of its peer
 /// @param complete whether a standby has its first complete copy. With the role `ALONE`, see

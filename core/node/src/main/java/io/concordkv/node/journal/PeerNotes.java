@@ -6,7 +6,7 @@ import io.concordkv.base.codec.ByteWriter;
 /// The facts about the peer cluster that are still needed after that cluster is lost. Only a
 /// cluster with IDs stores them.
 ///
-/// @param founding its founding id; 0: unknown
+/// @param founding its founding id, or 0 if it is unknown
 /// @param scheduled whether it has a backup schedule
 /// @param authenticates whether it is known to ask for logins
 public record PeerNotes(long founding, boolean scheduled, boolean authenticates) {

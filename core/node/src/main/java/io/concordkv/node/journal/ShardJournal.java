@@ -119,12 +119,12 @@ public final class ShardJournal {
     }
   }
 
-  /// Whether the shard has rows that older releases do not know.
+  /// Whether the shard has rows of a journal or a role, which are stored by format 4 or later.
   public boolean isUsed() {
     return used;
   }
 
-  /// The number of the last record; 0: the journal was never started.
+  /// The number of the last record, or 0 if the journal was never started.
   public long position() {
     return position;
   }
@@ -186,7 +186,7 @@ public final class ShardJournal {
     return loadingBytes > 0;
   }
 
-  /// As [#isLoading()], for a stored state.
+  /// Whether the state in `engine` has only a part of a base.
   public static boolean isLoading(Engine engine) {
     var stored = new ShardJournal();
     stored.load(engine);
@@ -284,7 +284,7 @@ public final class ShardJournal {
     staged = Math.max(staged, replayed);
   }
 
-  /// @param memoryBytes as [#loadingBytes]; 0: the base is complete
+  /// @param memoryBytes the new value of [#loadingBytes], or 0 if the base is complete
   public void setLoading(long memoryBytes) {
     changed = true;
     loadingBytes = memoryBytes;

@@ -36,7 +36,7 @@ final class IndexAges {
     samples.clear();
   }
 
-  /// The highest index that is certain to have this age; 0: none.
+  /// The highest index that is certain to have this age, or 0 if there is none.
   long olderThan(long ageNanos, long nowNanos) {
     long index = 0;
     for (var sample : samples) {

@@ -36,6 +36,7 @@ public final class ResultBudget {
     long shared = Math.min(usedBytes - limitBytes, ownBytes - limitBytes / Math.max(1, shards));
     long needed = Math.min(limitBytes / 4 - roomBytes, ownBytes - KEPT_BYTES);
     long excess = Math.max(shared, needed);
+    // The extra 1/32 of the shard's results makes one log entry last for many writes.
     return excess <= 0 ? 0 : excess + ownBytes / 32;
   }
 }

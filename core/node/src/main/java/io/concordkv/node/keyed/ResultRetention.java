@@ -83,7 +83,7 @@ public final class ResultRetention implements ShardComponent {
     return shard.env().clock().nanos();
   }
 
-  /// The highest log index that is certain to have this age; 0: none.
+  /// The highest log index that is certain to have this age, or 0 if there is none.
   long olderThan(Duration age) {
     return ages.olderThan(age.toNanos(), nanos());
   }

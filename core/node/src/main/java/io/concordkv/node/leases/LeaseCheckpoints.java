@@ -324,8 +324,8 @@ final class LeaseCheckpoints implements ShardComponent {
     return Math.clamp(ageSeconds / 4, MIN_INTERVAL_SECONDS, MAX_INTERVAL_SECONDS);
   }
 
-  /// The leases that unapplied entries revoke. Later entries may grant their ids again, and then a
-  /// time of now would be wrong. Null: the entries are not in memory.
+  /// The leases that unapplied entries revoke. Later entries may grant their ids again, and then
+  /// their current times would be wrong. Returns null if the entries are not in memory.
   private @Nullable Set<Long> ending() {
     var ending = new TreeSet<Long>();
     var replica = context.replica();

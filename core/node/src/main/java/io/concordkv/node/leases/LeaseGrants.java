@@ -34,7 +34,7 @@ public final class LeaseGrants {
     this.guard = guard;
   }
 
-  /// `id` 0: a free id is chosen.
+  /// Grants a lease. If `id` is 0, a free one is chosen.
   public void grant(long id, long ttlSeconds, Reply<Result> reply) {
     if (!guard.admits(new Mutation.GrantLease(id, ttlSeconds), reply)) {
       return;

@@ -7,7 +7,7 @@ public interface LeaseHomes {
   /// Whether another shard decides on the end of `lease`.
   boolean isCopy(long lease);
 
-  /// Asks that shard linearizably for the remaining seconds; -1: the lease has ended. Without a
-  /// response, `seconds` is never called.
+  /// Asks that shard linearizably for the remaining seconds, which are -1 if the lease has ended.
+  /// Without a response, `seconds` is never called.
   void askRemaining(long lease, LongConsumer seconds);
 }

@@ -73,6 +73,8 @@ public final class LeaseQueries implements ShardComponent {
     final Ask ask;
     final long startNanos;
     final Reply<Told> reply;
+
+    /// The time at which the question is sent again.
     long retryNanos;
 
     /// Whether another node may have renewed the lease.
@@ -162,8 +164,8 @@ public final class LeaseQueries implements ShardComponent {
     return asked.containsKey(question.ask.sequence()) && !question.reply.cancelled();
   }
 
-  /// Responds on the leader; null: no response is possible now, and the question has to be
-  /// repeated.
+  /// Passes the leader's response to `then`. It passes null if no response is possible now, and the
+  /// question has to be repeated.
   ///
   /// @param waits whether the caller still waits: nothing is renewed for others
   private void decide(Ask ask, BooleanSupplier waits, Consumer<@Nullable Told> then) {

@@ -44,7 +44,7 @@ public final class LeaseRequests {
     this.headers = headers;
   }
 
-  /// `id` 0: the node chooses an id.
+  /// Grants a lease. If `id` is 0, the node chooses one.
   public void grant(long id, long ttlSeconds, Reply<Answer<Result>> reply) {
     dispatcher.start(
         reply,

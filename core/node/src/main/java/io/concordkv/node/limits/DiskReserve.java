@@ -142,7 +142,8 @@ final class DiskReserve extends GrowthLimit {
     return logBytes + Math.min(rewritableBytes, MAX_COMPACTION_BYTES);
   }
 
-  /// Small keyspaces may use half of the reserve.
+  /// The reserve for a keyspace. One that holds less than 1/16 of the standing reserve counts as
+  /// small, and may use half of it.
   long reserveBytes(long heldBytes) {
     long standing = standingBytes();
     long all = standing + COPIES * unflushedBytes.getAsLong();

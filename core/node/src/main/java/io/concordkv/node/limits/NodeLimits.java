@@ -136,13 +136,14 @@ public final class NodeLimits {
     return disk.isTight();
   }
 
-  /// The condition of the disk space for a keyspace; null: it has room.
+  /// The condition of the disk space for a keyspace, or null if it has room.
   public @Nullable MemberCondition diskCondition(int keyspace) {
     var sums = keyspaces.get(keyspace);
     return disk.condition(sums == null ? 0 : sums.diskBytes);
   }
 
-  /// As [#diskCondition(int)], for the largest keyspace, which is refused first.
+  /// The condition of the disk space for the largest keyspace, which is refused first, or null if
+  /// it has room.
   public @Nullable MemberCondition diskCondition() {
     return disk.condition(
         keyspaces.values().stream().mapToLong(each -> each.diskBytes).max().orElse(0));

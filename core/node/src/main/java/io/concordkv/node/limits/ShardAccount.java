@@ -17,8 +17,13 @@ import org.jspecify.annotations.Nullable;
 public final class ShardAccount implements ApplyPace.Account, MemberLimits {
   /// The sums of the shards of one keyspace on this node.
   static final class KeyspaceSums {
+    /// The number of the keyspace's shards here.
     int shards;
+
+    /// The memory of their states.
     long stateBytes;
+
+    /// The size of their files and memtables.
     long diskBytes;
   }
 

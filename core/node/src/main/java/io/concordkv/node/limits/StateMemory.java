@@ -57,7 +57,8 @@ final class StateMemory extends GrowthLimit {
     return dataBytes + replicas * REPLICA_BYTES;
   }
 
-  /// The number of replicas that fit beside the present data, including the present ones.
+  /// The number of replicas that fit beside the current data, including the current ones. They
+  /// leave the margin of 1/16 free, and take at most 3/4 of the limit.
   long maxReplicas() {
     return Math.clamp(limitBytes / 16 * 15 - dataBytes, 0, limitBytes / 4 * 3) / REPLICA_BYTES;
   }
@@ -71,8 +72,9 @@ final class StateMemory extends GrowthLimit {
     return threshold.roomBytes(Math.min(heldBytes, dataBytes), limitBytes - usedBytes());
   }
 
-  /// As [#roomBytes], but 0 if other uses have left nothing of the whole budget. That passes, so it
-  /// raises no alarm. Small keyspaces may overdraw the budget by the margin.
+  /// The memory by which a keyspace may grow now: at most [#roomBytes], and 0 if other uses have
+  /// left nothing of the whole budget. Such a shortage passes, so it raises no alarm. Small
+  /// keyspaces may overdraw the budget by the margin.
   long availableBytes(long heldBytes) {
     long overdraftBytes = heldBytes < marginBytes() ? marginBytes() : 0;
     boolean crowdedOut =

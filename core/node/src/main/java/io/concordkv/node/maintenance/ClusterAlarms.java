@@ -73,7 +73,8 @@ public final class ClusterAlarms {
                 () -> headers.answer(caller, List.of(alarm))));
   }
 
-  /// Responses with the announced target version of a downgrade; empty: none.
+  /// Responds with the announced target version of a downgrade, which is empty if none is
+  /// announced.
   public void downgradeTarget(Reply<Answer<String>> reply) {
     requests.start(
         reply,
@@ -82,8 +83,8 @@ public final class ClusterAlarms {
                 false, caller, () -> headers.answer(caller, shard.notices().downgradeTarget())));
   }
 
-  /// Announces a downgrade to the version `target`; empty: ends the announcement. Fails with
-  /// [ErrorCode#DOWNGRADE_IN_PROCESS] if there is one already.
+  /// Announces a downgrade to the version `target`, or ends the announcement if that is empty.
+  /// Fails with [ErrorCode#DOWNGRADE_IN_PROCESS] if there is one already.
   public void announceDowngrade(String target, Reply<Answer<String>> reply) {
     requests.start(
         reply,

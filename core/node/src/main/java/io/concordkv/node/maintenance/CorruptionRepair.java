@@ -109,7 +109,7 @@ public final class CorruptionRepair implements ShardComponent {
     return true;
   }
 
-  /// As [#stateDamaged], for a read that has changed nothing. A member that has lost files
+  /// Handles damage that a read has found, which has changed nothing. A member that has lost files
   /// continues, since its process may have the only copy of the other data.
   public void readFailed(CorruptionError damage) {
     if (!log.isHalted() && !renew(damage) && !hasLostFiles.getAsBoolean()) {

@@ -66,7 +66,11 @@ public final class EtcdSnapshots implements ShardComponent {
     private final EtcdExport export;
     private final long bytes;
     private final long reservedBytes;
+
+    /// Whether a worker is reading the next chunk.
     private boolean reading;
+
+    /// Whether the stream has ended.
     private boolean ended;
 
     private Stream(EtcdExport export, long bytes, long reservedBytes) {

@@ -26,7 +26,7 @@ public final class LogLossHorizon implements NodeComponent {
   private final Replica replica;
   private final ShardStateMachine state;
 
-  /// The end of the log when the replica was first seen as trusted; -1: not yet.
+  /// The end of the log when the replica was first seen as trusted, or -1 before that.
   private long trustedEnd = -1;
 
   /// Whether the first new shard is known.

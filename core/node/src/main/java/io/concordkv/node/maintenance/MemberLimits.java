@@ -16,7 +16,7 @@ public interface MemberLimits {
   ///   cost
   @Nullable ConcordException refusal(long cost, LongSupplier memoryBytes);
 
-  /// As [#refusal], for users and roles that grow by `cost`.
+  /// The error that names the limit, or null if the users and roles may grow by `cost` bytes.
   @Nullable ConcordException usersRefusal(long cost);
 
   /// The memory by which the keyspace may still grow.

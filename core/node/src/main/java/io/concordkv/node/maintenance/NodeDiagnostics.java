@@ -77,7 +77,7 @@ public final class NodeDiagnostics {
         () -> StateHash.of(view), hash -> reply.done(new Answer<>(header, hash)), reply::failed);
   }
 
-  /// The checksum of the keyspace up to `revision`; 0: the latest.
+  /// The checksum of the keyspace up to `revision`, or up to the latest one if that is 0.
   public void hashKeyspace(long revision, Reply<Answer<KeyspaceHash>> reply) {
     if (!shard.purges().hashes().await(revision, () -> answerHash(revision, reply))) {
       reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));

@@ -71,7 +71,7 @@ final class RevisionAgeKeeper {
     timeline.add(List.of(new RevisionAges.Age(shard.store().revision(), 0)));
   }
 
-  /// As [RevisionTimeline#expired].
+  /// The newest revision that has existed for the whole period, or 0 if none is known.
   long expired() {
     return timeline.expired();
   }

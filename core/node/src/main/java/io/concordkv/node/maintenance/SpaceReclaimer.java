@@ -71,7 +71,10 @@ public final class SpaceReclaimer implements ShardComponent {
   /// Whether the node lacks disk space, which makes the next check early and thorough.
   private boolean urgent;
 
+  /// Whether this follower has skipped a run since the last complete one, so that the leader could
+  /// act first.
   private boolean gaveWay;
+
   private boolean closed;
 
   /// The compact revision at the first waiting request.
@@ -176,8 +179,14 @@ public final class SpaceReclaimer implements ShardComponent {
 
     private final GarbageSurvey.Threshold threshold;
     private final List<Reply<Boolean>> requests;
+
+    /// The fewest reclaimable bytes that a round has found.
     private long leastBytes = Long.MAX_VALUE;
+
+    /// The number of rounds in a row that have not lowered `leastBytes`.
     private int fruitless;
+
+    /// Whether the run has ended, so that late results are ignored.
     private boolean ended;
 
     Run(GarbageSurvey.Threshold threshold, List<Reply<Boolean>> requests) {

@@ -86,7 +86,7 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
     return admits(cost, shard.notices().refusal(change), beyondLimit, reply);
   }
 
-  /// As [#admits(Mutation, Reply)], for the changes in one command of a shadow.
+  /// Whether all changes in one command of a shadow fit. If not, it fails `reply`.
   public boolean admitsAll(List<Mutation> changes, Reply<?> reply) {
     long cost = changes.stream().mapToLong(SpaceCost::of).sum();
     var beyondLimit =
@@ -137,6 +137,8 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
   /// A refused request that waits for the alarm.
   private static final class Refused {
     private final Reply<?> reply;
+
+    /// Whether the request has got its error.
     private boolean ended;
 
     Refused(Reply<?> reply) {
@@ -178,8 +180,8 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
     return quotaBytes > 0 ? shard.store().bytes() : shard.store().liveBytes();
   }
 
-  /// As [#usedBytes] under a quota. Without one, the first call starts to count the superseded
-  /// versions, and the size is unknown (-1) until they are counted.
+  /// The size of the readable data, which is [#usedBytes] under a quota. Without one, the first
+  /// call starts to count the superseded versions, and the result is -1 until they are counted.
   long readableBytes() {
     reported = true;
     countNewContent();

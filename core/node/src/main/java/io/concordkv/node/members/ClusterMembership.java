@@ -138,7 +138,7 @@ public final class ClusterMembership {
         done);
   }
 
-  /// The leader sends only a code, and older releases know none for a keyspace without a quorum.
+  /// Adds the names of the keyspaces without a quorum to a refusal. The leader sends only a code.
   private ConcordException explained(Command.Membership command, ConcordException failed) {
     if (failed.code() != ErrorCode.KEYSPACE_NEEDS_MEMBER) {
       return failed;

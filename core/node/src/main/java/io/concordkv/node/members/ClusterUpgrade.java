@@ -66,8 +66,8 @@ public final class ClusterUpgrade implements NodeComponent {
   /// The release of a member.
   ///
   /// @param name the id in hexadecimal digits, if the member has never run
-  /// @param level the newest one that it knows; 0: it does not respond
-  /// @param format the newest one that it knows; 0: it does not respond
+  /// @param level the newest level that the member knows, or 0 if it does not respond
+  /// @param format the newest format that the member knows, or 0 if it does not respond
   /// @param holds whether it prevents an automatic finalization
   public record MemberRelease(long id, String name, int level, int format, boolean holds) {}
 
@@ -113,7 +113,8 @@ public final class ClusterUpgrade implements NodeComponent {
     followedNanos = dueNanos;
   }
 
-  /// As [FeatureLevels#isFinalized].
+  /// Whether the cluster has finalized an upgrade to a release with `feature`. A true result stays
+  /// valid.
   public boolean isFinalized(ClusterFeature feature) {
     return levels.isFinalized(feature);
   }

@@ -13,7 +13,7 @@ public final class JoiningReplicas {
   /// empty log alone does not show it either, because damage may have taken the entries. Then the
   /// term or the vote remains.
   ///
-  /// @param removedIn the term of the node's tombstone for the group; 0: there is none
+  /// @param removedIn the term of the node's tombstone for the group, or 0 if there is none
   public static boolean waits(RaftStatus status, long removedIn) {
     long firstTerm = removedIn == 0 ? 0 : removedIn + 1;
     boolean wasReached = status.hardState().term() > firstTerm || status.hardState().vote() != 0;

@@ -80,8 +80,14 @@ public final class MemberCalls implements NodeComponent {
   private static final class SentCall {
     final int bytes;
     final Consumer<Outcome> done;
+
+    /// The id of the call, or null until it is sent.
     @Nullable CallId id;
+
+    /// The time of the request, or of the last question about it.
     long askedNanos;
+
+    /// The time at which the other member last gave a sign of this call, or at which it began.
     long heardNanos;
 
     SentCall(int bytes, Consumer<Outcome> done) {
@@ -92,11 +98,16 @@ public final class MemberCalls implements NodeComponent {
 
   private static final class ServedCall {
     Runnable cancel = () -> {};
+
+    /// The time at which the other member last gave a sign of this call, or at which it began.
     long heardNanos;
   }
 
   private static final class Peer {
+    /// The size of the open requests to this member.
     int openBytes;
+
+    /// The time until which no call is sent, because the member has declined one.
     long resumeNanos;
 
     Peer(long resumeNanos) {

@@ -88,7 +88,7 @@ public final class MemberChanges implements ShardComponent {
     }
   }
 
-  /// Returns the reason of a refusal; null: proposed, but not yet committed.
+  /// Returns the reason of a refusal, or null if the change was proposed. It is not committed yet.
   public @Nullable ErrorCode propose(Bytes encoded) {
     var decoded = EnvelopeCodec.decode(encoded).command();
     if (decoded instanceof FinalizeUpgrade) {

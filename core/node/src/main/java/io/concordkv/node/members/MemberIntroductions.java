@@ -43,7 +43,8 @@ public final class MemberIntroductions implements NodeComponent {
   /// This member's card.
   private Bytes own = Bytes.EMPTY;
 
-  /// The number of cards that this member has had; 0: it has none, and ignores those of others.
+  /// The number of cards that this member has had. While it is 0, the member has no card and
+  /// ignores those of others.
   private long version;
 
   /// The time at which it was last sent.

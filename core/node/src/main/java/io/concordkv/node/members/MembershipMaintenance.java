@@ -55,7 +55,8 @@ public final class MembershipMaintenance implements ShardComponent {
     reconciler.locate(map);
   }
 
-  /// As [ReplicaReconciler#place].
+  /// Sets the nodes that should have a replica. `departed` tells whether a node was removed from
+  /// the cluster, or is being replaced.
   public void place(List<Long> nodes, LongPredicate departed) {
     reconciler.place(nodes, departed);
   }

@@ -74,7 +74,7 @@ public final class ReplicaReconciler {
   /// The datacenters of the nodes.
   private SiteLayout layout = SiteLayout.NONE;
 
-  /// The witness that belongs to the placement; 0: none.
+  /// The witness that belongs to the placement, or 0 if there is none.
   private long witness;
 
   /// Tells whether a node has left the cluster.
@@ -162,9 +162,9 @@ public final class ReplicaReconciler {
     settled = false;
   }
 
-  /// A node answers whether its replica is removed.
+  /// Handles a node's response about the removal of its replica.
   ///
-  /// @param term the term of its tombstone; 0: it has a replica, or never had one
+  /// @param term the term of its tombstone, or 0 if it has a replica or never had one
   public void removed(long from, long term) {
     if (!leadership.here() || !shard.releasedMembers().contains(from)) {
       return;

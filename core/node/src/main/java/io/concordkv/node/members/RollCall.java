@@ -14,7 +14,7 @@ final class RollCall {
 
   private final Replica replica;
 
-  /// The index of the entry; 0: no roll call runs.
+  /// The index of the roll call's entry, or 0 if no roll call is running.
   private long index;
 
   /// The time at which the current empty entry was proposed.

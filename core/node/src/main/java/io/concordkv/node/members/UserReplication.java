@@ -45,7 +45,7 @@ public final class UserReplication implements NodeComponent {
   private final Transport transport;
 
   /// The last confirmation of each member. An old one does not count, because the member may have
-  /// been rolled back to a release that leaves keyspaces open.
+  /// been rolled back to release 1.2, which leaves keyspaces open.
   private final TreeMap<Long, Position> confirmed = new TreeMap<>();
 
   /// An applied index of the log of `default`, and the time at which this member learned of it.

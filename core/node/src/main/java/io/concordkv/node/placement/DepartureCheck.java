@@ -10,8 +10,8 @@ public interface DepartureCheck {
   /// The check for the Raft group of a keyspace, whose members stay in the cluster.
   DepartureCheck NONE = (_, _) -> null;
 
-  /// Returns the reason why the members may not leave yet; null: they may. After a refusal, their
-  /// replicas begin to move to other members.
+  /// Returns the reason why the members may not leave yet, or null if they may. After a refusal,
+  /// their replicas begin to move to other members.
   ///
   /// @param replaced whether other members take their places in the same change
   @Nullable ErrorCode refusal(Collection<Long> leaving, boolean replaced);

@@ -8,7 +8,7 @@ import io.concordkv.transport.Frame;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// The response of a node to the question for its replicas. The format is
+/// A node's report of its replicas and their load, for the placement. The format is
 /// docs/formats/node-frames.md.
 ///
 /// @param version the version of the shard map that the node follows

@@ -90,7 +90,7 @@ public final class LoadReports {
     return known != null && known.nanos - nanos >= 0;
   }
 
-  /// The version of the shard map that the node follows; 0: unknown.
+  /// The version of the shard map that the node follows, or 0 if it is unknown.
   public long version(long node) {
     var known = byNode.get(node);
     return known == null ? 0 : known.report.version();
@@ -108,13 +108,13 @@ public final class LoadReports {
     return known == null ? List.of() : known.report.replicas();
   }
 
-  /// The replica that knows most about a shard; null: no node has reported one.
+  /// The replica that knows most about a shard, or null if no node has reported one.
   public @Nullable Replica replica(long shard) {
     var known = byShard.get(shard);
     return known == null ? null : known.replica;
   }
 
-  /// The nodes that vote in a shard; empty: unknown.
+  /// The nodes that vote in a shard, or empty if they are unknown.
   public List<Long> voters(long shard) {
     var known = replica(shard);
     return known == null ? List.of() : known.voters();
@@ -129,12 +129,13 @@ public final class LoadReports {
     return witnesses.contains(node);
   }
 
-  /// As [#voters], without witnesses.
+  /// The nodes that vote in a shard and store its data, so no witnesses. It is empty if they are
+  /// unknown.
   public List<Long> holders(long shard) {
     return voters(shard).stream().filter(node -> !isWitness(node)).toList();
   }
 
-  /// The node that leads a shard; 0: unknown.
+  /// The node that leads a shard, or 0 if it is unknown.
   public long leader(long shard) {
     var known = byShard.get(shard);
     return known != null && known.replica.leads() ? known.node : 0;

@@ -113,7 +113,8 @@ public final class MemberDepartures {
         && members.stream().anyMatch(each -> alive.test(each) && !reports.hasReported(each));
   }
 
-  /// As [DepartureCheck].
+  /// Returns the reason why the members may not leave yet, or null if they may. After a refusal,
+  /// their replicas begin to move to other members.
   public @Nullable ErrorCode refusal(Collection<Long> leaving, boolean replaced, long nowNanos) {
     if (leaving.stream().anyMatch(node -> isNeededWitness(node, leaving))) {
       return ErrorCode.KEYSPACE_NEEDS_MEMBER;

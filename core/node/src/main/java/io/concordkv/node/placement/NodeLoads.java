@@ -40,7 +40,11 @@ final class NodeLoads {
     final long id;
     final PlacementNode node;
     final TreeMap<Integer, List<Share>> byKeyspace = new TreeMap<>();
+
+    /// The sum of the sizes of this node's shares.
     private double size;
+
+    /// The sum of their rates.
     private double rate;
 
     private Holder(PlacementNode node) {

@@ -5,10 +5,10 @@ import io.concordkv.node.cluster.ShardMap;
 
 /// A node that can have replicas, as the placement sees it.
 ///
-/// @param zone the label `zone`; empty: none
-/// @param machine the label `machine`; empty: none
+/// @param zone the label `zone`, or empty if the node has none
+/// @param machine the label `machine`, or empty if the node has none
 /// @param ready whether new replicas may be added
-/// @param datacenter the label `datacenter`; empty: none
+/// @param datacenter the label `datacenter`, or empty if the node has none
 public record PlacementNode(
     long id, String zone, String machine, State state, boolean ready, String datacenter) {
   public static final String ZONE = "zone";

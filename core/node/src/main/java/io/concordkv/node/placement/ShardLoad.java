@@ -4,7 +4,7 @@ import java.util.List;
 
 /// The load of a shard.
 ///
-/// @param leader the node that leads the shard; 0: it has no leader, or its replicas still move
+/// @param leader the node that leads the shard, or 0 if it has no leader or its replicas still move
 /// @param bytes the stored data
 /// @param outranked the nodes that must not lead: they lag, or another has a higher priority
 /// @param readsPerSecond the reads of all replicas together

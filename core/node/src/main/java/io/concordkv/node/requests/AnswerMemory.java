@@ -64,7 +64,8 @@ public final class AnswerMemory {
     return bytes + bytes / 8 + SMALL_BYTES;
   }
 
-  /// As [#reserve], for a response that is built when a log entry is applied.
+  /// Runs `next`, with the reply to use, once there is memory for a response that is built when a
+  /// log entry is applied.
   void reserveForChange(long bytes, Reply<Result> reply, Consumer<Reply<Result>> next) {
     long limit = Math.min(limitBytes(), config.mvcc().maxChangeAnswerBytes());
     reserve(

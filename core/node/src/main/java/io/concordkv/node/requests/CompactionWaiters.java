@@ -30,10 +30,12 @@ public final class CompactionWaiters implements ShardComponent {
   /// Places of compactions without a response, applied or not.
   private int taken;
 
-  /// The next step, and since when it is that one.
+  /// The next step of the purge, or null if there is none.
   private @Nullable PurgeStep next;
 
+  /// The time of the last progress of the purge, or of the start of the wait, in nanoseconds.
   private long since;
+
   private boolean closed;
 
   /// The reply to a compaction: waits for the deletions before it passes the result on.

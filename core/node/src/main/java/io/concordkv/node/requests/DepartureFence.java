@@ -37,7 +37,7 @@ public final class DepartureFence {
     lastDeparture = position;
   }
 
-  /// The reason why `update` may not be proposed now; null: it may.
+  /// The reason why `update` may not be proposed now, or null if it may.
   @Nullable ErrorCode refusal(ShardMapUpdate update) {
     if (!isApplied(lastDeparture)) {
       return ErrorCode.MEMBERS_CHANGING;

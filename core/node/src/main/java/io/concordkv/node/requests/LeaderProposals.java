@@ -54,7 +54,7 @@ public final class LeaderProposals {
     return acceptedTerm;
   }
 
-  /// Returns the reason of a refusal; null: proposed, but not yet committed.
+  /// Returns the reason of a refusal, or null if the command was proposed. It is not committed yet.
   @Nullable ErrorCode propose(Bytes command) {
     if (EnvelopeCodec.aboutMembers(command)) {
       acceptedTerm = term();

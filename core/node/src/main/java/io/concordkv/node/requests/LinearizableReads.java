@@ -49,7 +49,11 @@ public final class LinearizableReads implements ShardComponent {
   /// cancelled read releases its content.
   private final class Waiting {
     final long startNanos = clock.nanos();
+
+    /// The waiting request, or null once the wait has ended.
     private @Nullable Reply<?> request;
+
+    /// The read to run, or null once the wait has ended.
     private @Nullable Runnable read;
 
     Waiting(Reply<?> request, Runnable read) {

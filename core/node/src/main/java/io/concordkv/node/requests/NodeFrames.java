@@ -15,7 +15,7 @@ import java.util.List;
 /// The frames between nodes beside replication: commands forwarded to the leader, and questions
 /// about leases, hashes and features. The format is docs/formats/node-frames.md.
 public final class NodeFrames {
-  /// @param reply whether this responses a question
+  /// @param reply whether this frame is the response to a question
   /// @param format the format version of the sender's release
   /// @param holds whether the sender keeps the cluster from finalizing an upgrade by itself
   public record FeatureLevel(int level, boolean reply, int format, boolean holds) {}
@@ -33,7 +33,7 @@ public final class NodeFrames {
     TIME_TO_LIVE_AND_KEYS
   }
 
-  /// @param term the term of the forwarded command; 0: it had none
+  /// @param term the term of the forwarded command, or 0 if the sender named none
   record Refused(long sequence, ErrorCode why, long term) {}
 
   /// @param term the only term in which a leader may propose the command
@@ -41,7 +41,7 @@ public final class NodeFrames {
 
   public record Ask(long sequence, Question question, long lease) {}
 
-  /// @param error empty: none
+  /// @param error the name of the error, or empty if the question has succeeded
   public record AnswerTo(long sequence, String error, long revision, LeaseState state) {}
 
   private NodeFrames() {}
@@ -154,7 +154,7 @@ public final class NodeFrames {
     return new RemoveReplica(in.varint(), in.flag());
   }
 
-  /// @param term 0: the node has a replica, or never had one
+  /// @param term the term of the node's tombstone, or 0 if it has a replica or never had one
   public static Frame replicaRemoved(long group, long term) {
     return frame(group, FrameKind.REPLICA_REMOVED, new ByteWriter().varint(term));
   }

@@ -188,29 +188,32 @@ public final class PendingWrites implements ShardComponent {
     submit(command, reply, () -> {}, false);
   }
 
-  /// As [#submit(Command, Reply)], for a change with an optional idempotency key.
+  /// Sends a change with an optional idempotency key through the log. `reply` gets the result of
+  /// its application on this node.
   void submit(Command.Change change, @Nullable WriteKey key, Reply<Result> reply) {
     submit(change, key, reply, () -> {}, false);
   }
 
-  /// As [#submit(Command, Reply)], for decisions of the leader. Fails at once on other members: a
-  /// later leader may have newer information, such as a renewed lease.
+  /// Sends a decision of the leader through the log. Fails at once on other members: a later leader
+  /// may have newer information, such as a renewed lease.
   public void submitAsLeader(Command command, Reply<Result> reply) {
     submit(command, reply, () -> {}, true);
   }
 
-  /// As [#submitAsLeader(Command, Reply)], for commands without a result.
+  /// Sends a decision of the leader that has no result through the log, and runs `settled` after
+  /// its application. Fails at once on other members.
   public void submitAsLeader(Command command, Runnable settled, Consumer<ConcordException> failed) {
     submit(command, Reply.from(_ -> {}, failed), settled, true);
   }
 
-  /// As [#submit(Command, Reply)], for commands without a result: runs `settled` after the
-  /// application on this node.
+  /// Sends a command without a result through the log, and runs `settled` after its application on
+  /// this node.
   public void submit(Command command, Runnable settled, Consumer<ConcordException> failed) {
     submit(command, Reply.from(_ -> {}, failed), settled, false);
   }
 
-  /// As [#submit(Command, Runnable, Consumer)], for a `request` whose caller may end its call.
+  /// Sends a command without a result through the log, for a `request` whose caller may end its
+  /// call. Runs `settled` after its application on this node.
   public void submit(Command command, Reply<?> request, Runnable settled) {
     submit(command, RequestStep.of(request, _ -> {}), settled, false);
   }
@@ -330,7 +333,8 @@ public final class PendingWrites implements ShardComponent {
     return waiter != null && !waiter.reply.cancelled();
   }
 
-  /// As [io.concordkv.node.shard.ShardListener#reserveAnswer].
+  /// Tries to raise the memory for the response to `request` to `bytes`. Returns the size that the
+  /// response may have.
   public long reserveAnswer(RequestId request, long bytes) {
     var waiter = waiters.get(request.sequence());
     return waiter != null && waiter.reply instanceof ChangeAnswer answer
@@ -381,7 +385,7 @@ public final class PendingWrites implements ShardComponent {
 
   /// A command without a result was applied.
   ///
-  /// @param refused the reason of a refusal; null: it took effect
+  /// @param refused the reason of a refusal, or null if the command took effect
   public void settled(RequestId request, @Nullable ErrorCode refused) {
     var waiter = isOwn(request) ? remove(request.sequence()) : null;
     if (waiter == null) {

@@ -81,7 +81,7 @@ public final class RequestAdmission implements ShardComponent {
     submit(mutation, null, reply);
   }
 
-  /// As [#submit(Mutation, Reply)], with an optional idempotency key.
+  /// Sends a change with an optional idempotency key through the log if it passes the steps 2 to 4.
   public void submit(Mutation mutation, @Nullable WriteKey key, Reply<Result> reply) {
     if (shard.witness().getAsBoolean()) {
       reply.failed(new ConcordException(ErrorCode.NOT_SUPPORTED_FOR_WITNESS));

@@ -43,8 +43,8 @@ public interface RequestGuard {
   /// may be called at any time.
   @Nullable String watchRefusal(Span span, Caller caller);
 
-  /// Ends the watches of a stream when `caller` loses its access. Returns the task that stops this;
-  /// null: they never end.
+  /// Ends the watches of a stream when `caller` loses its access. Returns the task that stops this,
+  /// or null if they never end.
   default @Nullable Runnable follow(WatchHandle watches, WatchSink sink, Caller caller) {
     return null;
   }

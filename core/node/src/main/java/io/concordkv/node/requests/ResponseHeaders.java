@@ -23,7 +23,7 @@ public final class ResponseHeaders {
     this.term = term;
   }
 
-  /// `revision` 0: the response has none.
+  /// The header with `revision`, which is 0 for a response without one.
   public Header of(long revision) {
     return new Header(cluster, member, revision, term.getAsLong());
   }

@@ -67,13 +67,15 @@ public final class TransactionSteps {
   /// Proposes `step` on behalf of `by`, whose permissions count for the part. `result` runs once,
   /// on the loop.
   ///
-  /// @return the reason why the step was not proposed; `result` then never runs. Null: proposed
+  /// @return the reason why the step was not proposed, or null if it was. After a refusal, `result`
+  ///   never runs
   public @Nullable ErrorCode propose(
       Command.TransactionStep step, Principal by, Consumer<StepResult> result) {
     return propose(step, by, null, result);
   }
 
-  /// @param needs for the record of the step; null: unknown
+  /// @param needs the positions of other shards for the record of the step, or null if they are
+  ///   unknown
   public @Nullable ErrorCode propose(
       Command.TransactionStep step,
       Principal by,

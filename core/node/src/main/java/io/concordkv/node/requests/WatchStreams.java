@@ -58,7 +58,11 @@ public final class WatchStreams implements ShardComponent {
   private final class Posted implements WatchHandle {
     private final Function<Span, @Nullable String> refusal;
     private final Function<WatchHandle, @Nullable Runnable> follow;
+
+    /// Stops the checks of the caller's access. It is null while none run.
     private @Nullable Runnable unfollow;
+
+    /// The stream, or null before it has opened on the loop and after its end.
     private @Nullable WatchStream stream;
 
     Posted(

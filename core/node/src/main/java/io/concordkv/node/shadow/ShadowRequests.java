@@ -54,7 +54,7 @@ public final class ShadowRequests {
     latest(reply, this::current);
   }
 
-  /// Reads the latest leases from the id `fromId` on; 0: from the first one.
+  /// Reads the latest leases from the id `fromId` on. With 0, it starts at the first lease.
   public void leases(long fromId, int limit, Reply<LeasePage> reply) {
     latest(reply, () -> state.store().leases(new LeasePage.Query(fromId, limit, 0, false)));
   }

@@ -8,7 +8,7 @@ import io.concordkv.node.shard.ShardStateMachine;
 /// The shadow of a keyspace at one log position. [ShadowTable] explains the first components.
 ///
 /// @param ageMillis the time since the last update, by the clocks of two members
-/// @param compactRevision 0: never compacted
+/// @param compactRevision the revision of the last compaction, or 0 if there was none
 /// @param sizeBytes the size of the replica's files and memtables
 public record ShadowState(
     ShadowMode mode,

@@ -94,7 +94,7 @@ final class CommandApplier {
   /// The index of the last entry for which a flush point was requested.
   private long wantedFlushPoint;
 
-  // The entries being applied, and the index of the next one to start.
+  /// The entries that are being applied. The list is empty between two calls of [#apply].
   private List<Entry> entries = List.of();
 
   /// Runs when all current entries are applied.

@@ -130,7 +130,7 @@ public final class CompactionHashes {
     return hash.waiting.size() < MAX_WAITING && hash.waiting.add(then);
   }
 
-  /// The hash at `revision` before its compaction; null: unknown.
+  /// The hash at `revision` before its compaction, or null if it is unknown.
   public @Nullable KeyspaceHash find(long revision) {
     return era == store.era() ? known.get(revision) : null;
   }

@@ -45,7 +45,7 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
 
   /// The commands of clients that a [JournalCommand] repeats.
   ///
-  /// @param keys the idempotency key of each change; null: it has none
+  /// @param keys the idempotency key of each change, or null for a change without one
   private record Replayed(
       List<Mutation> changes,
       List<@Nullable WriteKey> keys,

@@ -19,7 +19,7 @@ public interface ShardListener {
     return bytes;
   }
 
-  /// A change of the keyspace was applied: `request` can be answered.
+  /// A change of the keyspace was applied, so `request` can get its response.
   void applied(RequestId request, Outcome outcome);
 
   /// The change of `request` was applied, and its response follows later. The request must not be
@@ -31,7 +31,7 @@ public interface ShardListener {
 
   /// A command for a table or for maintenance was applied.
   ///
-  /// @param refused the reason of a refusal; null: it took effect
+  /// @param refused the reason of a refusal, or null if the command took effect
   void settled(RequestId request, @Nullable ErrorCode refused);
 
   /// A part of the state cannot be read. Throws the error if no peer can replace the state.

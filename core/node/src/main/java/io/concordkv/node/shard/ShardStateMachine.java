@@ -78,6 +78,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   /// Returns the reason why this member serves no shard as a primary, or null.
   private final Supplier<@Nullable ConcordException> clusterRefusal;
 
+  /// Whether the engine has a snapshot that is not yet in memory.
   private boolean installing;
 
   /// Whether the shadow was closed less than [#REDIRECT_TIME] ago.
@@ -227,17 +228,18 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return tables.copies();
   }
 
-  /// The reason why this member serves no shard as a primary; null: there is none.
+  /// The reason why this member serves no shard as a primary, or null if there is none.
   public @Nullable ConcordException clusterRefusal() {
     return clusterRefusal.get();
   }
 
-  /// The error for writes, linearizable reads and renewals of leases; null: the shard serves them.
+  /// The error for writes, linearizable reads and renewals of leases, or null if the shard serves
+  /// them.
   public @Nullable ConcordException clientRefusal() {
     return orRoleRefusal(tables.shadow().refusal());
   }
 
-  /// As [#clientRefusal()], for one command.
+  /// The error for one command of a client, or null if the shard accepts it.
   public @Nullable ConcordException clientRefusal(Command command) {
     return JournalRecords.changesData(command)
         ? orRoleRefusal(tables.shadow().refusal(command))
@@ -258,7 +260,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return refusal == null || awaitsRedirect ? null : refusal.message();
   }
 
-  /// As [#clientRefusal()], if the reason is the role of the shard or of the cluster.
+  /// The error for clients because of the role of the shard or of the cluster, or null if both are
+  /// primaries.
   public @Nullable ConcordException roleRefusal() {
     var refusal = clusterRefusal();
     return refusal != null || (journal.role() == ShardRole.PRIMARY && !copies().isClosingDefault())

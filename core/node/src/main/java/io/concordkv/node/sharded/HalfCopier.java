@@ -40,7 +40,7 @@ final class HalfCopier {
   /// Whether the last piece has reached the parent's latest revision.
   private boolean caughtUp;
 
-  // The missing revisions at the last check, and its time.
+  /// The number of missing revisions at the last check, or the maximum before the first check.
   private long lag = Long.MAX_VALUE;
 
   /// The time of the last check that the copy gains on the writes.

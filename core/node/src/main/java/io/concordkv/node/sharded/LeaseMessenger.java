@@ -36,7 +36,7 @@ final class LeaseMessenger {
 
   /// The names are part of the frames.
   enum Task {
-    /// Asks the home for the remaining seconds; -1: the lease has ended.
+    /// Asks the home for the remaining seconds, which are -1 if the lease has ended.
     TIME,
     /// Creates a copy if the lease exists.
     COPY,
@@ -59,7 +59,11 @@ final class LeaseMessenger {
     final Request request;
     final Reply<Long> reply;
     final long startNanos = clock.nanos();
+
+    /// The time at which the call is sent again.
     long resendNanos;
+
+    /// The number of attempts, which selects the next node of the shard.
     int attempts;
 
     Open(ShardDescriptor shard, Request request, Reply<Long> reply) {
@@ -191,7 +195,7 @@ final class LeaseMessenger {
     }
   }
 
-  /// Null: only a newer release knows the name.
+  /// Returns the constant with this name, or null if only a newer release knows it.
   private static <E extends Enum<E>> @Nullable E named(E[] all, String name) {
     return Arrays.stream(all).filter(each -> each.name().equals(name)).findFirst().orElse(null);
   }

@@ -62,7 +62,8 @@ public final class ShardSplits implements NodeComponent {
   /// Gets a line for the log at each event of a split.
   private Consumer<String> observer = _ -> {};
 
-  /// @param splitBytes the size above which a shard that this node leads is split; 0: none
+  /// @param splitBytes the size above which a shard that this node leads is split, or 0 if none is
+  ///   split by size
   public ShardSplits(
       Env env,
       long splitBytes,
@@ -94,7 +95,7 @@ public final class ShardSplits implements NodeComponent {
             reply,
             map -> {
               try {
-                // A refused split must not keep older releases away.
+                // A refused split must not raise the stored feature level.
                 var _ = edit.apply(map);
               } catch (ConcordException refused) {
                 reply.failed(refused);

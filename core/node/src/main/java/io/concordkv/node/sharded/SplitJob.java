@@ -58,7 +58,7 @@ final class SplitJob {
   /// Whether the job has ended.
   private boolean ended;
 
-  /// The reason to give up; null: none.
+  /// The reason to give up, or null if there is none.
   private @Nullable String obstacle;
 
   SplitJob(Host host, ShardContext parent, List<ShardDescriptor> halves) {

@@ -54,7 +54,7 @@ final class CloneCheck {
     return clone;
   }
 
-  /// The last known incarnation of the other cluster; 0: none.
+  /// The last known incarnation of the other cluster, or 0 if none is known.
   long peerIncarnation() {
     return peerIncarnation;
   }

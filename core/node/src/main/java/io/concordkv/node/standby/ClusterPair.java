@@ -83,7 +83,8 @@ public final class ClusterPair implements Standby, NodeComponent {
     return CallPayloads.encode(localStatus()::write);
   }
 
-  /// The error for calls that only a primary serves; null: this member serves them. On the loop.
+  /// The error for calls that only a primary serves, or null if this member serves them. On the
+  /// loop.
   public @Nullable ConcordException refusal() {
     var waiting = hold.reason();
     return waiting.isEmpty() ? watch.refusal() : PeerWatch.notPrimary(waiting);
@@ -261,7 +262,7 @@ public final class ClusterPair implements Standby, NodeComponent {
         reply,
         done -> {
           if (context.copies().pair().role() == PairRole.ALONE) {
-            // The leader may run a release without standby clusters.
+            // Without a pair, the local status is complete.
             done.done(localStatus());
           } else {
             commands.status(done);

@@ -51,7 +51,7 @@ final class ContinuedSource implements JournalSource {
     doubted = true;
   }
 
-  /// The difference between the source and the copy; empty: none.
+  /// The difference between the source and the copy, or empty if none was found.
   String mismatch() {
     if (diverged.isEmpty() && !olderCatalog) {
       return "";

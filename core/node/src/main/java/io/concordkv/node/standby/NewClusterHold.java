@@ -46,8 +46,14 @@ final class NewClusterHold {
   /// The questions to one cluster, with the last response and the last failure.
   private final class Inquiry {
     final String name;
+
+    /// The peer's last response, or null if it has sent none.
     @Nullable PeerFacts facts;
+
+    /// The error of the last failed question, or null.
     @Nullable ConcordException error;
+
+    /// Whether a question or the pause after it is running.
     boolean pending;
 
     Inquiry(String name) {
@@ -89,7 +95,7 @@ final class NewClusterHold {
           && (isNew() || facts.pair().peerCluster() == context.clusterId());
     }
 
-    /// Empty: this peer is no reason to wait.
+    /// The reason to wait because of this peer, or empty if there is none.
     String doubt() {
       if (facts != null) {
         return isNew() && facts.written()
@@ -165,7 +171,7 @@ final class NewClusterHold {
         .reduce(context.copies().pair().attempt(), Math::max);
   }
 
-  /// The cluster that expects this one, or that it should follow; empty: none.
+  /// The cluster that expects this one, or that it should follow. It is empty if there is none.
   String partner() {
     if (!applies()) {
       return "";
@@ -179,7 +185,7 @@ final class NewClusterHold {
     return stored.isEmpty() ? standbyOf : stored;
   }
 
-  /// Why this member serves nobody, with the next step; empty: it serves.
+  /// The reason why this member serves nobody, with the next step, or empty if it serves.
   String reason() {
     if (!applies()) {
       return "";

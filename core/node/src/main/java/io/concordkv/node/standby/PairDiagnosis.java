@@ -88,7 +88,7 @@ final class PairDiagnosis {
     context.env().loop().after(PERIOD, () -> pending = false);
   }
 
-  /// As [StandbyStatus#lagMillis].
+  /// The age of the newest state of the primary that this standby has, or -1 if it is unknown.
   long lagMillis() {
     var copy = driver.copy();
     if (copy != null) {
@@ -99,7 +99,8 @@ final class PairDiagnosis {
         : standby.lagMillis() + (clock.nanos() - standbyNanos) / 1_000_000;
   }
 
-  /// As [StandbyStatus#problem], for a cluster that has a peer cluster.
+  /// The reason why the copy or a change of roles is stuck, or empty if there is none. It is for a
+  /// cluster that has a peer cluster.
   String problem() {
     var pair = context.copies().pair();
     if (pair.role() == PairRole.FENCED) {
@@ -141,7 +142,7 @@ final class PairDiagnosis {
         : "";
   }
 
-  /// As [Standby#warnings].
+  /// Risks that do not stop the copy, such as a missing backup schedule.
   List<String> warnings() {
     var pair = context.copies().pair();
     if (pair.role() == PairRole.ALONE) {

@@ -61,6 +61,7 @@ final class PairDriver {
   /// The time since which the cluster is in that state.
   private long sinceNanos;
 
+  /// The version of the shard map whose shards were all sealed in this state, or -1 if none was.
   private long sealedMapVersion = -1;
 
   /// The reason why the last step could not proceed, or empty.
@@ -120,7 +121,7 @@ final class PairDriver {
     return context.env().clock().nanos() - sinceNanos >= age.toNanos();
   }
 
-  /// The reason why this primary cannot hand over now; null: there is none.
+  /// The reason why this primary cannot hand over now, or null if there is none.
   static @Nullable String obstacle(CopyContext context) {
     var map = context.map();
     if (context.copies().destination().phase() != DestinationState.Phase.IDLE) {

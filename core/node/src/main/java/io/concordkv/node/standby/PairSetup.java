@@ -90,7 +90,7 @@ final class PairSetup {
     }
   }
 
-  /// The last failure of [#sweep]; empty: none.
+  /// The last failure of [#sweep], or empty if there is none.
   String problem() {
     return hold.applies() ? problem : "";
   }

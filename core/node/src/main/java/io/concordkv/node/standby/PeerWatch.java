@@ -105,27 +105,28 @@ final class PeerWatch {
         && copies.peer().admits(facts.ids().founding());
   }
 
-  /// The last response from the address of the other cluster; null: none.
+  /// The last response from the address of the other cluster, or null if none has arrived.
   @Nullable PeerFacts answer() {
     return last == null ? null : last.facts;
   }
 
-  /// As [#answer], if both clusters name each other.
+  /// The last response of the other cluster if both clusters name each other, and otherwise null.
   @Nullable PeerFacts partner() {
     return last != null && isPeer(last.facts) && last.facts.names(context) ? last.facts : null;
   }
 
-  /// The last known state of the other cluster; null: none.
+  /// The last known state of the other cluster, or null if none is known.
   @Nullable PairState peer() {
     return last != null && isPeer(last.facts) ? last.facts.pair() : null;
   }
 
-  /// As [StandbyStatus#silentMillis].
+  /// The time since the other cluster's last response, or -1 if it has not responded to this
+  /// leader.
   long silentMillis() {
     return last == null || peer() == null ? -1 : (clock.nanos() - last.askedNanos) / 1_000_000;
   }
 
-  /// The error of the last question; empty: none.
+  /// The error of the last question, or empty if it has succeeded.
   String failure() {
     return failure;
   }
@@ -183,7 +184,7 @@ final class PeerWatch {
     return other != null && other.generation() > copies.pair().generation();
   }
 
-  /// The error for calls that only a primary serves; null: this member serves them.
+  /// The error for calls that only a primary serves, or null if this member serves them.
   @Nullable ConcordException refusal() {
     var pair = copies.pair();
     if (pair.role() == PairRole.ALONE && (pair.peer().isEmpty() || !isSuperseded())) {

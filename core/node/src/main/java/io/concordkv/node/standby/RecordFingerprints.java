@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
 /// shard. On the loop.
 ///
 /// The cut stores the fingerprint of its last record in place of the latest time, as a negative
-/// number. Older releases read that as an unknown time.
+/// number.
 final class RecordFingerprints implements JournalDestination {
   /// Limit of the fingerprints after the cut. Beyond it, a shard keeps only its newest one.
   private static final int MAX_PENDING = 50_000;
@@ -63,7 +63,7 @@ final class RecordFingerprints implements JournalDestination {
     return of(shard).containsKey(position) && !large.contains(shard);
   }
 
-  /// The position of the last known record; 0: none.
+  /// The position of the last known record, or 0 if none is known.
   long last(long shard) {
     return of(shard).isEmpty() ? 0 : of(shard).lastKey();
   }

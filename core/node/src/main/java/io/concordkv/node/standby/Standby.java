@@ -55,15 +55,15 @@ public interface Standby {
   /// @param asked runs on the loop once the calls have ended that decide whether this member serves
   void connect(SortedMap<String, ClusterLink> peers, String standbyOf, Runnable asked);
 
-  /// Reports on the loop why this new cluster serves nobody, now and at each change; empty: it
-  /// serves.
+  /// Reports on the loop why this new cluster serves nobody, now and at each change. The text is
+  /// empty if it serves.
   void observeWaiting(Consumer<String> observer);
 
-  /// The status of about a second ago, which needs no quorum; empty: the cluster serves alone. On
-  /// the loop.
+  /// The status of about a second ago, which needs no quorum, or empty if the cluster serves alone.
+  /// On the loop.
   Optional<StandbyStatus> recentStatus();
 
-  /// The founding id of this cluster; 0: unknown. On the loop.
+  /// The founding id of this cluster, or 0 if it is unknown. On the loop.
   long founding();
 
   /// Risks that do not stop the copy, such as a missing backup schedule. On the loop.
@@ -76,7 +76,8 @@ public interface Standby {
 
   /// Makes this cluster the standby of `peer`.
   ///
-  /// @param fenceAfter the primary stops after this time without its standby; zero: never
+  /// @param fenceAfter the time without its standby after which the primary stops, or zero if it
+  ///   never stops
   void follow(String peer, Duration fenceAfter, Set<Consent> consents, Reply<StandbyStatus> reply);
 
   /// Exchanges the roles without a loss. Both clusters accept it. It takes at most 30 seconds.
@@ -91,7 +92,7 @@ public interface Standby {
   /// waiting cluster becomes independent.
   void detach(Set<Consent> consents, Reply<StandbyStatus> reply);
 
-  /// As [#detach(Set, Reply)], without an override.
+  /// Ends the pair of clusters, without overriding any check.
   default void detach(Reply<StandbyStatus> reply) {
     detach(EnumSet.noneOf(Consent.class), reply);
   }

@@ -99,7 +99,7 @@ final class StandbyCopy implements CopyJob.Listener {
     primaryIncarnation = incarnation;
   }
 
-  /// As [StandbyStatus#lagMillis].
+  /// The age of the newest state of the primary that the copy has, or -1 if it is unknown.
   long lagMillis() {
     passGoals();
     return reached == null ? -1 : (context.env().clock().nanos() - reached.askedNanos) / 1_000_000;

@@ -9,13 +9,15 @@ import java.util.List;
 /// The state of a cluster in standby replication.
 ///
 /// @param generation counts the changes of the primary
-/// @param peer the name of the other cluster; empty: none
-/// @param silentMillis the time since its last response; -1: it has not responded to this leader
-/// @param fenceMillis the fence that the primary obeys; 0: none
+/// @param peer the name of the other cluster, or empty if there is none
+/// @param silentMillis the time since its last response, or -1 if it has not responded to this
+///   leader
+/// @param fenceMillis the fence that the primary obeys, or 0 if there is none
 /// @param complete whether a standby has its first complete copy
-/// @param lagMillis the age of the newest state of the primary that a standby has; -1: unknown
-/// @param problem the reason why the copy or a change of roles is stuck, or a new cluster waits;
-///   empty: none
+/// @param lagMillis the age of the newest state of the primary that a standby has, or -1 if it is
+///   unknown
+/// @param problem the reason why the copy or a change of roles is stuck, or why a new cluster
+///   waits. It is empty if there is none
 /// @param shards those of a standby
 public record StandbyStatus(
     PairRole role,
@@ -33,7 +35,7 @@ public record StandbyStatus(
   }
 
   /// @param id its id in this cluster
-  /// @param revision a failover keeps at least this revision; 0: the shard has no copy yet
+  /// @param revision the least revision that a failover keeps, or 0 if the shard has no copy yet
   /// @param missing the number of records that it lacks, by the last report of the primary
   public record Shard(String keyspace, long id, long revision, long missing) {}
 

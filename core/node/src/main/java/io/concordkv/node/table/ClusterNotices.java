@@ -101,7 +101,7 @@ public final class ClusterNotices implements ReplicatedTable<Command.Notice> {
     return active(Alarm.NO_SPACE);
   }
 
-  /// The version to which a downgrade is announced; empty: none.
+  /// The version to which a downgrade is announced, or empty if none is announced.
   public String downgradeTarget() {
     return downgradeTarget;
   }

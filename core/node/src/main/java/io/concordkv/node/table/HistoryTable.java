@@ -40,17 +40,19 @@ public final class HistoryTable implements ReplicatedTable<HistoryChange> {
     return ids;
   }
 
-  /// The id of the backup from which the whole cluster was restored; empty: none.
+  /// The id of the backup from which the whole cluster was restored, or empty if it was not
+  /// restored.
   public String origin() {
     return origin;
   }
 
-  /// The id of the present history of a keyspace; 0: unknown.
+  /// The id of the present history of a keyspace, or 0 if it is unknown.
   public long of(ShardMap map, int keyspace) {
     return of(ids, map, keyspace);
   }
 
-  /// As [#of(ShardMap, int)], for any thread.
+  /// The id of the current history of a keyspace among `ids`, or 0 if it is unknown. Any thread may
+  /// call it.
   public static long of(HistoryIds ids, ShardMap map, int keyspace) {
     if (keyspace == KeyspaceDescriptor.DEFAULT.id()) {
       return ids.defaultHistory();
@@ -67,7 +69,8 @@ public final class HistoryTable implements ReplicatedTable<HistoryChange> {
 
   /// Begins a new history, in the batch that ends the old one.
   ///
-  /// @param restore the restore that has replaced `default`; null: all keyspaces begin a new one
+  /// @param restore the restore that has replaced `default`, or null if all keyspaces begin a new
+  ///   history
   public void renew(RestoreDestination.@Nullable Plan restore, long salt, WriteBatch batch) {
     if (ids.isKnown()) {
       if (restore != null && restore.scope() == RestoreDestination.Scope.EMPTY_CLUSTER) {
@@ -78,7 +81,7 @@ public final class HistoryTable implements ReplicatedTable<HistoryChange> {
     }
   }
 
-  /// As [#renew], when a standby loads a base of `default`.
+  /// Begins a new history, in the batch in which a standby loads a base of `default`.
   ///
   /// @param all whether the other keyspaces are replaced, too
   public void renewCopy(boolean all, long salt, WriteBatch batch) {

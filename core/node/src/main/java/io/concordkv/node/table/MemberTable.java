@@ -174,8 +174,8 @@ public final class MemberTable implements ReplicatedTable<Command.Membership> {
         .anyMatch(url -> places.contains(NetworkUrl.placeOf(url)));
   }
 
-  /// As [#taken], for equal texts only. All members must apply a command alike, so this rule never
-  /// changes.
+  /// Whether another member than `id` has one of `urls`, in the same spelling. All members must
+  /// apply a command alike, so this rule never changes.
   private boolean takenLiterally(List<String> urls, long id) {
     return byId.values().stream()
         .anyMatch(

@@ -17,7 +17,8 @@ public record MembershipEntry(
         index, context.isEmpty() ? null : EnvelopeCodec.decode(context), entry.next());
   }
 
-  /// Returns the reason why the command was refused; null: it was applied, or there is none.
+  /// Returns the reason why the command was refused, or null if it was applied or the entry has
+  /// none.
   public @Nullable ErrorCode apply(ShardTables tables, WriteBatch batch) {
     var refused = envelope == null ? null : tables.apply(envelope, index, batch);
     if (configuration != null) {

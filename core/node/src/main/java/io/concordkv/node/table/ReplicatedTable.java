@@ -25,7 +25,7 @@ interface ReplicatedTable<C extends Command> {
   ///
   /// @param by the user of the request
   /// @param index the log index of the command
-  /// @return the reason of a refusal, which changes nothing; null: applied
+  /// @return the reason of a refusal, which changes nothing, or null if the command was applied
   @Nullable ErrorCode apply(C command, Principal by, long index, WriteBatch batch);
 
   /// The newest feature that a release must know to open the present rows. It is called for each

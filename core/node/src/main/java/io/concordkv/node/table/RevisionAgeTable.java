@@ -43,7 +43,7 @@ final class RevisionAgeTable implements ReplicatedTable<RevisionAges> {
     return null;
   }
 
-  /// The row follows a finalization, which already keeps older releases away.
+  /// The row follows a finalization, which has already stored its feature level.
   @Override
   public ClusterFeature feature() {
     return ClusterFeature.BASE;

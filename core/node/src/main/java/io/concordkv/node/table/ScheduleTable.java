@@ -35,7 +35,7 @@ public final class ScheduleTable implements ReplicatedTable<ScheduleChange> {
     return Collections.unmodifiableSortedMap(schedules);
   }
 
-  /// @param name empty: the last backup without a schedule
+  /// @param name the name of a schedule, or empty for the last backup without a schedule
   public TargetState state(String name) {
     return states.getOrDefault(name, TargetState.NONE);
   }

@@ -74,7 +74,7 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
     return owner;
   }
 
-  /// The log index of the last update; 0: there is no shadow.
+  /// The log index of the last update, or 0 if there is no shadow.
   public long version() {
     return version;
   }
@@ -98,7 +98,7 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
     return nextSub;
   }
 
-  /// The first revision whose events differ from those in etcd; 0: none.
+  /// The first revision whose events differ from those in etcd, or 0 if none differs.
   public long differsAt() {
     return differsAt;
   }
@@ -107,7 +107,7 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
     return report;
   }
 
-  /// The error for writes, linearizable reads and renewals of leases; null: they are served.
+  /// The error for writes, linearizable reads and renewals of leases, or null if they are served.
   public @Nullable ErrorCode refusal() {
     return switch (mode) {
       case OPEN -> null;
@@ -121,7 +121,7 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
     return report.equals(REPORT_OF_COPY);
   }
 
-  /// The error for watches that have all events, because no further one follows; null: they
+  /// The error for watches that have all events, because no further one follows. It is null if they
   /// continue. An unfinished rollback may be aborted, and its replicator needs a watch.
   public @Nullable ErrorCode watchRefusal() {
     return mode == ShadowMode.CLOSED && (isCopy() || report.startsWith(REPORT_OF_RETURN))
@@ -135,7 +135,7 @@ public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
         0, version, 0, ShadowMode.CLOSED, false, nowMillis, REPORT_OF_COPY);
   }
 
-  /// The error for a command of a client; null: the shadow allows it. Root can still turn
+  /// The error for a command of a client, or null if the shadow allows it. Root can still turn
   /// authentication off, which the replicator never does.
   public @Nullable ErrorCode refusal(Command command) {
     boolean refused =

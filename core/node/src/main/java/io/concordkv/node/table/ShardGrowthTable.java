@@ -40,7 +40,7 @@ final class ShardGrowthTable implements ReplicatedTable<EnableShardGrowth> {
     return enabled ? ClusterFeature.GROWING_SHARDS : ClusterFeature.BASE;
   }
 
-  /// Roles may keep permissions that older releases cannot read.
+  /// Roles may keep permissions in sharded keyspaces, which are stored by format 4 or later.
   @Override
   public void reset(WriteBatch batch) {}
 }

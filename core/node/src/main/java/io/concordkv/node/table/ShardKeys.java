@@ -128,7 +128,7 @@ public final class ShardKeys {
     return stored != null && new ByteReader(stored).u32() > ClusterFeature.BASE.level();
   }
 
-  /// The applied position of the state in `engine`; null: there is no state.
+  /// The applied position of the state in `engine`, or null if there is no state.
   public static @Nullable SnapshotMark applied(Engine engine) {
     var stored = engine.get(APPLIED);
     return stored == null ? null : decodeApplied(stored);

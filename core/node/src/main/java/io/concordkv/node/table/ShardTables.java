@@ -121,7 +121,8 @@ public final class ShardTables {
     return shadow;
   }
 
-  /// The error for a change of a client because of a shadow or an alarm; null: it is allowed.
+  /// The error for a change of a client because of a shadow or an alarm, or null if the change is
+  /// allowed.
   public @Nullable ErrorCode refusal(Mutation change) {
     var refusal = shadow.refusal();
     return refusal == null ? notices.refusal(change) : refusal;
@@ -159,7 +160,7 @@ public final class ShardTables {
   }
 
   /// Gives the command of the log entry `index` to its table, which adds its rows to `batch`.
-  /// Returns the reason of a refusal; null: applied.
+  /// Returns the reason of a refusal, or null if the command was applied.
   public @Nullable ErrorCode apply(CommandEnvelope envelope, long index, WriteBatch batch) {
     if (envelope.command() instanceof Command.Auth(AuthChange.Login login)) {
       return auth().login(login, envelope.by(), index, envelope.proposedAtMillis());
@@ -202,8 +203,8 @@ public final class ShardTables {
     return contentFeature().max(histories.feature()).max(upgrade.feature());
   }
 
-  /// As [#feature], without the ids, the finalization and a shadow. Each cluster has its own, and
-  /// no copy takes them over.
+  /// The newest feature that the content needs, without the ids, the finalization and a shadow.
+  /// Each cluster has its own, and no copy takes them over.
   public ClusterFeature contentFeature() {
     var newest = ClusterFeature.BASE;
     for (var table : all) {

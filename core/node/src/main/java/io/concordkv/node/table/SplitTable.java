@@ -71,7 +71,7 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
     observers.add(observer);
   }
 
-  /// The lower half of the latest split of this shard; 0: none.
+  /// The lower half of the latest split of this shard, or 0 if it has had no split.
   public long lowerHalf() {
     return lowerHalf;
   }

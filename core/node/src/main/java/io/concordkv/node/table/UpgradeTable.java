@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class UpgradeTable implements ReplicatedTable<FinalizeUpgrade> {
   private static final Bytes KEY = ShardKeys.named("upgrade").finish();
 
+  /// The newest finalized feature, or `BASE` if the cluster was never finalized.
   private ClusterFeature finalized = ClusterFeature.BASE;
 
   @Override

@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 /// A put with a missing lease or key gets only step 1, because that error can also follow from an
 /// outdated read.
 ///
-/// The steps are ordinary requests, so they keep the order of locks, survive new leaders and
-/// splits, and work with coordinators of older releases. They start after a final failure, so the
-/// commit has written nothing if one of them fails. They run one after the other, on any thread.
+/// The steps are ordinary requests, so they keep the order of locks, and survive new leaders and
+/// splits. They start after a final failure, so the commit has written nothing if one of them
+/// fails. They run one after the other, on any thread.
 public final class CheckedCommit {
   /// Limit of the executions of step 1.
   static final int MAX_CHECKS = 8;
@@ -152,8 +152,8 @@ public final class CheckedCommit {
   /// Starts step 1.
   ///
   /// @param rank that of the transaction, so that its own locks do not block the check
-  /// @param likely the place of the add to read first; -1: unknown
-  /// @param ofPut the error of a put; null: an add has failed
+  /// @param likely the place of the add to read first, or -1 if it is unknown
+  /// @param ofPut the error of a put, or null if an add has failed
   private void check(@Nullable TransactionRank rank, int likely, @Nullable ConcordException ofPut) {
     checks++;
     Consumer<CommitOutcome> checked =

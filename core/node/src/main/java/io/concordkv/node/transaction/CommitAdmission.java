@@ -162,6 +162,8 @@ final class CommitAdmission {
   private final class Place {
     private final long startNanos = clock.nanos();
     private final long timeoutMillis;
+
+    /// Whether the place was released, which must happen only once.
     private boolean left;
 
     Place(long timeoutMillis) {

@@ -49,7 +49,7 @@ final class CommitGateway {
     /// Sends an attempt, whose result arrives in [#ended].
     ///
     /// @param limitMillis the time after which the result is useless
-    /// @return the receiver; 0: none, because no leader is known
+    /// @return the receiver, or 0 if no leader is known
     long send(long shard, long number, long limitMillis, CommitAttempt attempt);
 
     /// Whether another node than `node` is known to lead the shard.
@@ -58,7 +58,8 @@ final class CommitGateway {
     /// The leader of the shard did not respond.
     void silent(long shard);
 
-    /// Names the first of the shards that has no leader as far as this node can tell; null: none.
+    /// Names the first of the shards that has no leader as far as this node can tell. Returns null
+    /// if all have one.
     @Nullable String outage(List<TransactionPart> parts);
 
     /// Whether this node has no connection to any member of one of the shards.
@@ -71,11 +72,15 @@ final class CommitGateway {
     final Reply<CommitOutcome> reply;
     final Runnable waits;
     final long endNanos;
+
+    /// Whether an earlier attempt, here or by the client, may have committed.
     boolean resent;
 
-    /// The coordinating shard of the latest attempt without a response; 0: none.
+    /// The coordinating shard of the latest attempt without a response, or 0 if there is no such
+    /// attempt.
     long silent;
 
+    /// The number of attempts so far.
     int attempts;
 
     /// The current attempt; null during a pause.

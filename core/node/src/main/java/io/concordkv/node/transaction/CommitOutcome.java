@@ -31,8 +31,9 @@ public sealed interface CommitOutcome {
 
   /// A condition was false, so nothing was written.
   ///
-  /// @param keyspace the keyspace of the condition; 0: unknown, because an earlier request with the
-  ///   same idempotency key failed
-  /// @param condition the place of the condition in its part, reads before compares; -1: unknown
+  /// @param keyspace the keyspace of the condition, or 0 if it is unknown because an earlier
+  ///   request with the same idempotency key failed
+  /// @param condition the place of the condition in its part, reads before compares, or -1 if it is
+  ///   unknown
   record Failed(TransactionRank rank, int keyspace, int condition) implements CommitOutcome {}
 }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param parts at most one for each keyspace, in any order
 /// @param priority the class of a transaction without a rank
-/// @param rank the rank from the outcome of an earlier commit of the same transaction; null: a new
-///   transaction
+/// @param rank the rank from the outcome of an earlier commit of the same transaction, or null for
+///   a new transaction
 /// @param idempotencyKey 16 random bytes, or an encoded [CommitKey]. Requests with the same key are
 ///   one commit
 /// @param resent whether an earlier request with this key got no response
@@ -118,7 +118,7 @@ public record CommitRequest(
     return null;
   }
 
-  /// The chosen key of this commit; null: none.
+  /// The chosen key of this commit, or null if it has none.
   CommitKey.@Nullable Claim claim() {
     return CommitKey.of(idempotencyKey).claim();
   }

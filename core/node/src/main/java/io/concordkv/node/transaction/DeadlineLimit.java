@@ -39,7 +39,8 @@ final class DeadlineLimit {
     return Math.min(places, limit);
   }
 
-  /// The number of concurrent commits that the node is known to finish in time; 0: unknown.
+  /// The number of concurrent commits that the node is known to finish in time, or 0 if it is
+  /// unknown.
   int proven() {
     return proven;
   }

@@ -88,7 +88,7 @@ public final class DropCheck {
     return poll.pending(List.of(shard)).stream().filter(id -> isSilent(id.shard())).toList();
   }
 
-  /// The reason why the keyspace must not be deleted yet; null: there is none.
+  /// The reason why the keyspace must not be deleted yet, or null if there is none.
   ///
   /// @param late whether all shards with a quorum had time to respond
   public @Nullable ConcordException obstacle(boolean late) {

@@ -39,7 +39,8 @@ final class DropFence {
     return shard.state().appliedTerm() == term && map.get().version() >= shard.state().fence();
   }
 
-  /// The message that counts in place of one from or to another shard; null: none.
+  /// The message that counts in place of one from or to another shard, or null if the message is
+  /// dropped.
   @Nullable TransactionMessage filter(TransactionMessage message) {
     long coordinator = message.transaction().shard();
     return switch (message) {

@@ -35,7 +35,8 @@ final class HeardPositions {
     relayed = new ShardNotes<>(id -> map.get().wasDropped(id));
   }
 
-  /// @param position 0: the sender has no journal yet, so each of its bases is later
+  /// @param position the position of the sender's journal, or 0 if it has no journal yet. Each of
+  ///   its bases is then later
   void heard(long sender, long position) {
     if (position > 0) {
       heard.put(sender, Math.max(position, heard.getOrDefault(sender, 0L)));
@@ -46,7 +47,8 @@ final class HeardPositions {
     relayed.put(transaction.shard(), true);
   }
 
-  /// As [io.concordkv.node.requests.TransactionSteps#propose], with the needs of `step`.
+  /// Proposes `step` with the positions of other shards that it needs. Returns the reason of a
+  /// refusal, or null if it was proposed.
   @Nullable ErrorCode propose(
       Command.TransactionStep step, Principal by, Consumer<StepResult> result) {
     var steps = shard.steps();

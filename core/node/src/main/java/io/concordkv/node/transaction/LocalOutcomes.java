@@ -39,7 +39,7 @@ final class LocalOutcomes {
     List.copyOf(waiting).forEach(Waiting::end);
   }
 
-  /// The state of a replica with a pending write to keys of `parts`; null: there is none.
+  /// The state of a replica with a pending write to keys of `parts`, or null if there is none.
   private @Nullable StoredTransactions pending(List<TransactionPart> parts) {
     for (var part : parts) {
       var local = shards.apply(part.shard());
@@ -55,7 +55,11 @@ final class LocalOutcomes {
     private final List<TransactionPart> parts;
     private final Runnable then;
     private final Runnable retry = this::proceed;
+
+    /// The state whose pending write is awaited, or null if there is none.
     private @Nullable StoredTransactions pending;
+
+    /// The timer that limits the wait, or null before it is started.
     private @Nullable Timer timer;
 
     Waiting(List<TransactionPart> parts, Runnable then) {

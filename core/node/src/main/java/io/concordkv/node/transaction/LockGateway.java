@@ -62,7 +62,10 @@ final class LockGateway {
     /// The shards with locks, or perhaps with locks.
     final TreeSet<Long> shards = new TreeSet<>();
 
+    /// The time of the transaction's last activity. An idle one is forgotten.
     long usedNanos;
+
+    /// The transaction's running request, or null if it has none.
     @Nullable Pending request;
   }
 
@@ -82,7 +85,10 @@ final class LockGateway {
     /// Whether the current shard had no locks before.
     boolean first;
 
+    /// The number of the latest attempt, which its response repeats.
     long number;
+
+    /// The time of the next attempt.
     long nextNanos;
 
     Pending(
@@ -267,7 +273,7 @@ final class LockGateway {
     }
   }
 
-  /// The shard in which a transaction waits; 0: none.
+  /// The shard in which a transaction waits, or 0 if it does not wait.
   long waitsIn(TransactionRank rank) {
     var transaction = transactions.get(rank);
     var request = transaction == null ? null : transaction.request;

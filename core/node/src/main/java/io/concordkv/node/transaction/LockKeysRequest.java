@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 /// A request for locks before the commit of a transaction.
 ///
 /// @param parts the keys, at most one part for each keyspace: compared keys are locked shared,
-///   deleted ones exclusively. Nothing is written. Empty: the transaction is alive and keeps its
-///   locks
+///   deleted ones exclusively. Nothing is written. An empty list only tells that the transaction is
+///   alive and keeps its locks
 /// @param priority the class of a transaction without a rank
-/// @param rank null: a new transaction
+/// @param rank the rank of the transaction, or null for a new one
 /// @param timeoutMillis the time in which the caller needs the response
 public record LockKeysRequest(
     List<CommitRequest.Part> parts,

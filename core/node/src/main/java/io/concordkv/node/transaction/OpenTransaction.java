@@ -11,7 +11,7 @@ import java.util.List;
 /// @param keys the first locked keys
 /// @param ageMillis the time since this node saw the locks first
 /// @param coordinator the name of the keyspace that decides about the commit, or else a description
-///   of its shard. Empty: the commit has not begun
+///   of its shard. It is empty if the commit has not begun
 public record OpenTransaction(
     String name,
     TransactionRank rank,

@@ -39,7 +39,7 @@ final class OrphanedCommits {
   /// A poll of `shards` about `orphans`.
   private record Round(ShardPolls.Poll poll, List<Long> shards, List<TransactionId> orphans) {}
 
-  /// @param resolve ends an intent; true: as committed
+  /// @param resolve ends an intent. Its flag tells whether the transaction has committed
   OrphanedCommits(
       StoredTransactions state,
       ShardPolls polls,

@@ -28,7 +28,8 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
     return of(request, isAlone(request, map), map, routers);
   }
 
-  /// As [#of(CommitRequest, ShardMap, ShardRouters)].
+  /// Finds the shards of a commit. Fails with a [ConcordException] that names the reason if a
+  /// keyspace cannot take part.
   ///
   /// @param alone whether the keyspaces may lack the setting `transactions`
   static PartPlan of(CommitRequest request, boolean alone, ShardMap map, ShardRouters routers) {
@@ -85,8 +86,8 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
         .forEach(part -> divided.add(ShardPart.empty(home, part)));
   }
 
-  /// The number of `parts` that would come before the last one, had it not been moved; -1: the map
-  /// lacks one of their shards.
+  /// The number of `parts` that would come before the last one, had it not been moved, or -1 if the
+  /// map lacks one of their shards.
   static int placeOfLast(List<TransactionPart> parts, ShardMap map) {
     var shards = new ArrayList<ShardDescriptor>();
     for (var part : parts) {
@@ -107,8 +108,8 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
   /// the one with the most copies, and among these the newest.
   ///
   /// The order never changes, so a commit that is sent again finds its outcome. Therefore the
-  /// copies at the creation count, and only those of ranked keyspaces. All others come behind them,
-  /// in the order that older releases use.
+  /// copies at the creation count, and only those of ranked keyspaces. All others, such as those
+  /// stored by format 2, come after them in the order of their ids.
   static Comparator<Integer> order(ShardMap map) {
     return Comparator.<Integer>comparingInt(id -> copies(map, id)).thenComparingInt(id -> id);
   }
@@ -140,7 +141,7 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
 
   /// The outcome after a condition of a shard was false.
   ///
-  /// @param index the place of the condition in its part; -1: unknown
+  /// @param index the place of the condition in its part, or -1 if it is unknown
   CommitOutcome.Failed failed(TransactionRank rank, long shard, int index) {
     for (int i = 0; i < parts.size(); i++) {
       if (parts.get(i).shard() == shard) {

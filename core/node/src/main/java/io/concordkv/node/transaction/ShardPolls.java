@@ -31,7 +31,7 @@ final class ShardPolls {
 
   /// A question for the leader of a shard. It responds when its log has a fence ([DropFence]).
   ///
-  /// @param mapVersion the version of the shard map for the fence; 0: none is needed
+  /// @param mapVersion the version of the shard map for the fence, or 0 if no fence is needed
   /// @param coordinators the shards whose transactions the findings list
   /// @param committed transactions that another shard knows as committed
   record Inquiry(
@@ -75,6 +75,8 @@ final class ShardPolls {
     private final long mapVersion;
     private final List<Long> coordinators;
     private final TreeMap<Long, Findings> findings = new TreeMap<>();
+
+    /// The time of the last question. A poll that is no longer asked is forgotten.
     private long askedNanos;
 
     /// The shard with which the next inquiries begin.
@@ -106,7 +108,7 @@ final class ShardPolls {
       open.remove(number);
     }
 
-    /// The findings of a shard; null: it has not responded.
+    /// The findings of a shard, or null if it has not responded.
     @Nullable Findings of(long shard) {
       return findings.get(shard);
     }

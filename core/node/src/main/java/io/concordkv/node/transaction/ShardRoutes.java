@@ -63,7 +63,7 @@ final class ShardRoutes
     learned = new ShardNotes<>(id -> map.get().wasDropped(id));
   }
 
-  /// The node to which a message for the leader of `shard` goes; 0: unknown.
+  /// The node to which a message for the leader of `shard` goes, or 0 if it is unknown.
   private long leader(long shard) {
     var local = shards.apply(shard);
     if (local != null && local.steps().leadership().leader() != 0) {
@@ -205,7 +205,7 @@ final class ShardRoutes
     }
   }
 
-  /// @return the receiver; 0: no leader is known
+  /// @return the receiver, or 0 if no leader is known
   long sendToLeader(long shard, Content content) {
     long leader = leader(shard);
     if (leader != 0) {

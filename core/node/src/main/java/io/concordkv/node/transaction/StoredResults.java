@@ -13,7 +13,8 @@ record StoredResults(StoredTransactions state, CommitAttempt attempt) {
   static final long AGE_MARGIN_MILLIS = 15_000;
 
   /// Returns the result of a resent attempt that must not enter the log, because its key may be
-  /// dropped by the time it is applied, or its outcome has no room. Null: the log decides.
+  /// dropped by the time it is applied, or its outcome has no room. Returns null if the log
+  /// decides.
   ///
   /// @param term the term of the leader
   @Nullable AttemptResult early(long term, long nowNanos) {

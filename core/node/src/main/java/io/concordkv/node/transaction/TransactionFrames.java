@@ -41,7 +41,7 @@ final class TransactionFrames {
 
   /// A message for the leader of a shard.
   ///
-  /// @param position that of the journal of the sender; 0: it has none
+  /// @param position the position of the sender's journal, or 0 if it has none
   record ForShard(TransactionMessage message, long position) implements Content {}
 
   /// An attempt for the coordinator.

@@ -59,7 +59,7 @@ final class RequestPermissionsTest {
     return refusal(nodes, caller, request);
   }
 
-  /// Sends a request, and returns the reason of its refusal; null: it has succeeded.
+  /// Sends a request, and returns the reason of its refusal, or null if it has succeeded.
   static <T> @Nullable ErrorCode refusal(
       TestNodes nodes, Caller caller, Consumer<Reply<T>> request) {
     var ends = new ArrayList<Optional<ErrorCode>>();

@@ -72,7 +72,7 @@ final class LoadModel {
     calls.add(call.send());
   }
 
-  /// @param timeoutMillis 0: no deadline
+  /// @param timeoutMillis the time limit of a call, or 0 if it has none
   Call call(long connection, int rows, long timeoutMillis) {
     return new Call(connection, rows, timeoutMillis);
   }

@@ -466,7 +466,7 @@ final class StoredTransactionsTest {
         .isEqualTo(new StepResult.Failed(-1));
   }
 
-  /// The result that is certain before the step is applied; null: it runs.
+  /// The result that is certain before the step is applied, or null if the step runs.
   private @Nullable StepResult replayed(Command step) {
     var envelope = EnvelopeCodec.decode(TestShard.encode(0, Principal.NOBODY, step));
     return shard.transactions().planReplay(envelope).result();

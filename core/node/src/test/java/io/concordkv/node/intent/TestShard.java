@@ -153,7 +153,7 @@ final class TestShard implements ShardListener {
     return (StepResult) apply(step, by);
   }
 
-  /// Applies a change; null: it succeeded.
+  /// Applies a change. Returns its error, or null if it succeeded.
   @Nullable ErrorCode change(Mutation change) {
     return apply(new Command.Change(change), Principal.NOBODY) instanceof Outcome.Rejected(var code)
         ? code

@@ -110,7 +110,7 @@ final class JoiningMachines {
     @Nullable EmptyMember empty;
     @Nullable Node node;
 
-    /// The ids on its disk; 0: the disk is empty.
+    /// The ids on its disk, or 0 if the disk is empty.
     long cluster;
 
     long member;

@@ -38,7 +38,7 @@ final class HeldSteps implements Transactions, ExpiringCommit.Host {
   /// Whether the response to a commit is held back, too, and counts as a request.
   boolean holdsResponses;
 
-  /// The error of all grants; null: they succeed.
+  /// The error of all grants, or null if they succeed.
   @Nullable ErrorCode grantError;
 
   private final TestKeyspaces keyspaces;

@@ -58,9 +58,16 @@ public final class LogMemory {
   public final class Group {
     private final RaftNode raft;
     private final CatchUpWindow window;
+
+    /// The counted bytes of this group's applied entries in memory.
     private long applied;
+
+    /// The counted bytes of its committed entries that are not yet applied.
     private long committed;
+
+    /// The counted bytes of its uncommitted entries.
     private long uncommitted;
+
     private boolean closed;
 
     private Group(RaftNode raft, CatchUpWindow window) {

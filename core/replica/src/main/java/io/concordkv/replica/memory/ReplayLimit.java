@@ -20,7 +20,8 @@ public final class ReplayLimit {
     leftBytes = env.fault("replica/skip-commands") ? 0 : env.memory().limitBytes(MemoryUse.LOG);
   }
 
-  /// Counts `record`. Returns the index up to which its commands are not kept; 0: all are kept.
+  /// Counts `record`. Returns the index up to which its commands are not kept, or 0 if all are
+  /// kept.
   public long skippedUpTo(WalRecord record) {
     leftBytes -= record.payload().length();
     return leftBytes >= 0 ? 0 : known.computeIfAbsent(record.group(), durableIndex::applyAsLong);

@@ -13,9 +13,16 @@ public final class StoreLiveness {
   private static final long FORGET_FACTOR = 100;
 
   private static final class PeerState {
+    /// The tick of the last frame from the node.
     long heardAt;
+
+    /// The random number of the node's current process, or 0 if it has sent none.
     long life;
+
+    /// Whether the node counts as running.
     boolean lives;
+
+    /// Whether it was connected at the last tick.
     boolean connected;
   }
 

@@ -24,7 +24,7 @@ public final class EntryTimes {
   /// A ring with the time at which each entry was committed. It is valid before `nextCommitted`.
   private long[] committed = new long[1];
 
-  // The next rows for each step. Rows are numbered from 0 and reused modulo `ROWS`.
+  /// The row of the next append. Rows are numbered from 0 and reused modulo `ROWS`.
   private long next;
 
   /// The first row whose entries are not yet synced.

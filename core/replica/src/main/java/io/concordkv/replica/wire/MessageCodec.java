@@ -36,7 +36,11 @@ public final class MessageCodec {
   public static final int LAST_KIND = PROPOSE;
 
   private final long group;
+
+  /// The last encoded append, or null. An equal one for another follower shares its frame.
   private Message.@Nullable Append lastAppend;
+
+  /// The frame of `lastAppend`, or null.
   private @Nullable Frame lastFrame;
 
   public MessageCodec(long group) {

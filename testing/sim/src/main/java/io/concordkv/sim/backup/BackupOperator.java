@@ -165,7 +165,7 @@ public final class BackupOperator {
 
   /// Waits until the schedule has saved the final state, ends it, and checks restores.
   ///
-  /// @param await runs the simulation until a condition holds; false: it never did
+  /// @param await runs the simulation until a condition holds, and returns false if it never did
   public void judge(Predicate<BooleanSupplier> await) {
     try {
       var looks = new AtomicInteger();

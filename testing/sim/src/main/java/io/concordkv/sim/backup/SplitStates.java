@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class SplitStates {
   private final TreeMap<Long, NavigableMap<Long, Seen>> states = new TreeMap<>();
 
-  /// @param pairs null: some were not in memory
+  /// @param pairs the key-value pairs, or null if some were not in memory
   private record Seen(
       long revision, long keys, int leases, boolean intents, @Nullable List<KeyValue> pairs) {}
 

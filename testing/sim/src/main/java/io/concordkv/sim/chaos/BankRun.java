@@ -97,7 +97,8 @@ public final class BankRun {
     new KeyspaceTransfers().check(client);
   }
 
-  /// As [#run()]. Each second fault kills the member that runs the schedules.
+  /// Runs the transfers under faults, with backups. Each second fault kills the member that runs
+  /// the schedules.
   ///
   /// @param opened runs when the accounts exist, before the first transfer
   /// @param ended runs after the last transfer, before the cluster stops

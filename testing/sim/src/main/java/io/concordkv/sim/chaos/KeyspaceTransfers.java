@@ -54,7 +54,7 @@ final class KeyspaceTransfers {
 
   private volatile String transientKeyspace = "";
 
-  /// Lets later transfers also write to a keyspace that will be dropped; empty: to none.
+  /// Lets later transfers also write to a keyspace that will be dropped. An empty name ends that.
   void involve(String keyspace) {
     transientKeyspace = keyspace;
   }

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /// Lease workload of a client: it grants leases, attaches a key to each, renews them and reads the
-/// keys. A key must exist until its time to live has passed since the last answered renewal. This
-/// time starts when the client sends the renewal. After all leases have expired, no key may remain.
+/// keys. A key must exist until its time to live has passed since the last acknowledged renewal.
+/// This time starts when the client sends the renewal. After all leases have expired, no key may
+/// remain.
 final class LeaseWorkload {
   private static final String PREFIX = "lease/";
   private static final int HELD = 8;
@@ -53,7 +54,7 @@ final class LeaseWorkload {
         }
       }
     } catch (ClientException unanswered) {
-      // An unanswered call proves nothing, so it is not checked.
+      // A call without a response proves nothing, so it is not checked.
     }
   }
 

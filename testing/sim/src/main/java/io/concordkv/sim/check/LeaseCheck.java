@@ -187,7 +187,8 @@ public final class LeaseCheck {
     }
     Violation.unless(
         !ask.ended, NOT_RENEWED, () -> ask + " has " + state + ", its end was told before");
-    // The member may have responded before a renewal that was requested later and answered earlier.
+    // The member may have responded before a renewal that was requested later and acknowledged
+    // earlier.
     long ends = life == null ? 0 : life.endsFrom(Math.max(ask.renewed, life.granted.nanos()));
     long left = life == null ? -1 : (ends - nanos.getAsLong()) / 1_000_000_000L - 1;
     Violation.unless(

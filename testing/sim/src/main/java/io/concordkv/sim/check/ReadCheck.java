@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Checks the responses to reads. Each response names the revision of the read. That revision must
-/// have been current at some time between request and respond. The response must equal the model's
+/// have been current at some time between request and response. The response must equal the model's
 /// content at that revision.
 public final class ReadCheck {
   public static final String STALE = "I12 stale-read";

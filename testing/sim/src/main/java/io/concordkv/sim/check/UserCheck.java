@@ -32,7 +32,7 @@ public final class UserCheck {
 
   /// A user, as it proves its identity.
   ///
-  /// @param login index of the log entry that opened its session; 0: it has a certificate
+  /// @param login index of the log entry that opened its session, or 0 if it has a certificate
   public record Identity(String name, long login) {}
 
   /// A request of a user.
@@ -103,7 +103,7 @@ public final class UserCheck {
   /// Checks the response to a change of users.
   ///
   /// @param after index of the last entry that was committed before the request
-  /// @param refusal null: the change was made
+  /// @param refusal the error of the response, or null if the change was made
   public void changed(AuthChange change, long member, long after, @Nullable ErrorCode refusal) {
     for (long index = after + 1; index <= replay.size(); index++) {
       var step = replay.step(index);

@@ -24,7 +24,7 @@ import java.util.Set;
 /// - An acknowledged write is in the log once. Its response equals the model's result at that
 ///   position.
 /// - A refused write is not in the log.
-/// - An unanswered write is in the log at most once.
+/// - A write without a response is in the log at most once.
 ///
 /// Clients must register every write here. Equal writes are counted together, so workloads make
 /// most of their writes differ.
@@ -106,7 +106,7 @@ public final class WriteCheck {
     claims.add(() -> claim(ask, answer));
   }
 
-  /// As [#done], for a write that several members have received.
+  /// Records the response to a write that several members have received.
   public void doneAnywhere(Ask ask, Result result) {
     var anywhere = new Ask(ask.mutation, ANY_MEMBER, ask.after);
     var name = AnswerChecks.check(ask.mutation);

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /// Input of a run: a seed and overrides of the choices that follow from it. One command line holds
 /// all of it and repeats the run.
 ///
-/// @param nodes number of nodes; 0: chosen by the seed
-/// @param clients number of clients; -1: chosen by the seed
+/// @param nodes number of nodes, or 0 if the seed chooses it
+/// @param clients number of clients, or -1 if the seed chooses it
 /// @param chaos duration of the fault injection
-/// @param keep numbers of the faults to inject; null: all
+/// @param keep numbers of the faults to inject, or null for all
 /// @param on toggles that are on whatever the seed draws. They exclude the toggles that cannot be
 ///   combined with them
 /// @param off toggles that the seed may not switch on

@@ -19,7 +19,8 @@ import java.util.stream.IntStream;
 /// @param peaceMillis average time between two faults, in milliseconds
 /// @param keys number of keys that clients share
 /// @param priorities leader priorities of the nodes
-/// @param leaseDrifts configured clock drift of each node, in percent; 0: no read leases
+/// @param leaseDrifts configured clock drift of each node, in percent. A node with 0 has no read
+///   leases
 public record SwarmConfig(
     RunSetup setup,
     int nodes,

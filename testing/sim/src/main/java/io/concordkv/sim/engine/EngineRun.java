@@ -63,7 +63,7 @@ public final class EngineRun {
     return run(EngineSetup.draw(seed, engine), _ -> {});
   }
 
-  /// Like [#run], but also passes each event to `story` as a line.
+  /// Runs one seed, and passes each event to `story` as a line.
   public static EngineReport tell(long seed, @Nullable String engine, Consumer<String> story) {
     var setup = EngineSetup.draw(seed, engine);
     story.accept(setup.toString());

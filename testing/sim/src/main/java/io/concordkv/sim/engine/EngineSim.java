@@ -80,7 +80,7 @@ public final class EngineSim {
     EngineReport run(long seed, @Nullable String engine);
   }
 
-  /// Like [Runner], but also passes each event to `story`.
+  /// Runs one seed of an engine, and passes each event to `story`.
   public interface Teller {
     EngineReport tell(long seed, @Nullable String engine, Consumer<String> story);
   }

@@ -147,7 +147,7 @@ public final class ShardChecks implements FrameObserver {
     checks.files.look(name, shard, env);
   }
 
-  /// As [ClusterOracle#forgetReverted], in all shards.
+  /// Tells the checks of all shards that the disk of `member` was reverted to an older copy.
   public void forgetReverted(long member) {
     byShard
         .values()

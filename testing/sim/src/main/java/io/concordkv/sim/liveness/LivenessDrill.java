@@ -60,7 +60,8 @@ public final class LivenessDrill {
   private final List<PartialFailure> failures;
   private final SplittableRandom chance;
 
-  /// @param await runs the simulation until a condition holds; false: it does not in time
+  /// @param await runs the simulation until a condition holds, and returns false if it does not in
+  ///   time
   public LivenessDrill(
       Simulation simulation,
       SimCluster cluster,

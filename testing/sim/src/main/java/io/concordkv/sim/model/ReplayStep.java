@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param configuration the last configuration in the log; null before the first one
 /// @param published the last published data of each member, by member id
 /// @param auth the users, roles and permissions
-/// @param authRefusal why a change of users or a login was refused; null: it was not
+/// @param authRefusal why a change of users or a login was refused, or null if it was accepted
 /// @param alarms the active alarms
 /// @param intents the transactions over several shards whose keys are locked
 /// @param records the committed transactions that other shards may not have resolved

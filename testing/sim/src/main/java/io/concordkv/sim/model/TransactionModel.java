@@ -58,12 +58,14 @@ final class TransactionModel {
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /// A transaction that excludes `change`, which is no step of a transaction; null: none.
+  /// A transaction that excludes `change`, which is no step of a transaction. Returns null if there
+  /// is none.
   @Nullable TransactionId holder(Mutation change) {
     return holder(null, change);
   }
 
-  /// @param refusal the reason why the user or an alarm forbids the part of the step; null: none
+  /// @param refusal the reason why the user or an alarm forbids the part of the step, or null if it
+  ///   is allowed
   StepResult apply(Command.TransactionStep step, long index, @Nullable ErrorCode refusal) {
     return switch (step) {
       case Command.Prepare(var transaction, _, var part) -> {

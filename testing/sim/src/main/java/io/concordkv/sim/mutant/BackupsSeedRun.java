@@ -5,7 +5,7 @@ import io.concordkv.sim.cluster.RunSetup;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/// As [TransactionsSeedRun], with a schedule of backups and restores in every seed.
+/// Runs one seed of a mutant with keyspaces, transactions, a schedule of backups and restores.
 public final class BackupsSeedRun implements BiFunction<Long, Long, SeedResult> {
   public BackupsSeedRun() {}
 

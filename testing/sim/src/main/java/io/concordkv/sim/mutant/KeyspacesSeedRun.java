@@ -6,7 +6,7 @@ import io.concordkv.sim.cluster.SwarmToggle;
 import java.time.Duration;
 import java.util.function.BiFunction;
 
-/// As [SeedRun], with keyspaces in every seed.
+/// Runs one seed of a mutant with keyspaces.
 public final class KeyspacesSeedRun implements BiFunction<Long, Long, SeedResult> {
   public KeyspacesSeedRun() {}
 

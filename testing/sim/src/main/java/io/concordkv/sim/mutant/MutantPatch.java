@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// @param row row in the list of known bugs
 /// @param check name of the check that should detect the bug
 /// @param seed a seed of the swarm that has detected the bug
-/// @param test name of a test class that detects the bug; empty: the simulator must detect it
+/// @param test name of a test class that detects the bug, or empty if the simulator must detect it
 record MutantPatch(
     String name,
     String row,

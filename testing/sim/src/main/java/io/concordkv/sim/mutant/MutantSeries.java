@@ -13,7 +13,7 @@ import java.util.function.Function;
 
 /// Runs the swarm tests against every mutant: `MutantSeries SEEDS SECONDS [ROWS [THREADS]]`. SEEDS
 /// is a range like 1-200. SECONDS is the duration of the fault injection for each seed. ROWS lists
-/// rows or names, like R1,R4 (if empty: all that do not name a test class).
+/// rows or names, like R1,R4; without it, all mutants run that do not name a test class.
 ///
 /// The exit status is 1 if ROWS selects no mutant, if one survives, or if the seed that noticed one
 /// also fails without it.

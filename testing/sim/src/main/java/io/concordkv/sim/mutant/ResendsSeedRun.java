@@ -6,7 +6,7 @@ import io.concordkv.sim.cluster.SwarmToggle;
 import java.time.Duration;
 import java.util.function.BiFunction;
 
-/// As [SeedRun], with resent writes and splits of shards in every seed.
+/// Runs one seed of a mutant with resent writes and splits of shards.
 public final class ResendsSeedRun implements BiFunction<Long, Long, SeedResult> {
   public ResendsSeedRun() {}
 

@@ -6,7 +6,7 @@ import io.concordkv.sim.cluster.SwarmToggle;
 import java.time.Duration;
 import java.util.function.BiFunction;
 
-/// As [KeyspacesSeedRun], with datacenters in every seed.
+/// Runs one seed of a mutant with keyspaces and datacenters.
 public final class SitesSeedRun implements BiFunction<Long, Long, SeedResult> {
   public SitesSeedRun() {}
 

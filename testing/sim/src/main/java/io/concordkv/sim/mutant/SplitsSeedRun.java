@@ -6,7 +6,7 @@ import io.concordkv.sim.cluster.SwarmToggle;
 import java.time.Duration;
 import java.util.function.BiFunction;
 
-/// As [SeedRun], with splits of shards and leases over them in every seed.
+/// Runs one seed of a mutant with splits of shards and leases over them.
 public final class SplitsSeedRun implements BiFunction<Long, Long, SeedResult> {
   public SplitsSeedRun() {}
 

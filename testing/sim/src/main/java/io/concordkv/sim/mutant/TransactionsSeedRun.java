@@ -6,7 +6,7 @@ import io.concordkv.sim.cluster.SwarmToggle;
 import java.time.Duration;
 import java.util.function.BiFunction;
 
-/// As [SeedRun], with keyspaces and transactions over them in every seed.
+/// Runs one seed of a mutant with keyspaces and transactions over them.
 public final class TransactionsSeedRun implements BiFunction<Long, Long, SeedResult> {
   public TransactionsSeedRun() {}
 

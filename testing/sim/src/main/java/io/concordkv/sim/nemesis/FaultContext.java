@@ -87,7 +87,7 @@ final class FaultContext {
 
   /// Delays all messages to `node` for `millis`, each by at most a few election timeouts. With
   /// `mute`, messages from `node` are lost as well. That starts a little later, while its earlier
-  /// messages are still being answered.
+  /// messages still get responses.
   void lag(long node, boolean mute, long millis, SplittableRandom chance) {
     int late = elections(chance);
     trouble(new NetworkFault.Late(LinkSet.to(node), List.of(), late), millis);

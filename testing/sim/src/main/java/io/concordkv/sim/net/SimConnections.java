@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class SimConnections {
   /// Decides the fate of the packets from one node to an interface of another.
   interface Firewall {
-    /// Returns the fault that blocks them; null: they pass.
+    /// Returns the fault that blocks them, or null if they pass.
     NetworkFault.@Nullable Undialable blocking(long from, long to, int toInterface);
   }
 

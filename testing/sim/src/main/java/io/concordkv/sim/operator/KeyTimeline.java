@@ -20,7 +20,7 @@ final class KeyTimeline {
   private final TreeMap<Long, Period> periods = new TreeMap<>();
   private final TreeMap<String, Put> puts = new TreeMap<>();
 
-  /// @param keys by keyspace; null: the cluster did not serve
+  /// @param keys the keys by keyspace, or null if the cluster did not serve
   private record Period(
       @Nullable Map<String, Set<String>> keys, List<Predicate<String>> replaced) {}
 

@@ -45,7 +45,8 @@ public final class SimSites {
   private final SplittableRandom chance;
   private final BoundedReads reads;
 
-  /// @param await runs the simulation until a condition holds; false: it does not in time
+  /// @param await runs the simulation until a condition holds, and returns false if it does not in
+  ///   time
   public SimSites(
       Simulation simulation,
       SimCluster cluster,

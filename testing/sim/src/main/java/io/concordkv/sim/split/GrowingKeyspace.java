@@ -57,7 +57,7 @@ final class GrowingKeyspace {
     return node.defaultShard().stateMachine().shardMap();
   }
 
-  /// Null: the node does not know the keyspace.
+  /// The router of the keyspace at `node`, or null if the node does not know the keyspace.
   static @Nullable ShardRouter router(Node node) {
     var keyspace = map(node).keyspace(SplitWorkload.KEYSPACE);
     return keyspace == null ? null : new ShardRouter(keyspace, map(node).shardsOf(keyspace.id()));
@@ -67,7 +67,7 @@ final class GrowingKeyspace {
     simulation.world().after(Duration.ofMillis(1 + chance.nextInt(mostMillis)), task);
   }
 
-  /// A replica of the chosen shard at some node; null: that node has none.
+  /// A replica of the chosen shard at some node, or null if that node has none.
   @Nullable HostedShard replica(Function<ShardRouter, ShardDescriptor> choice) {
     var node = someNode();
     var router = node == null ? null : router(node);
@@ -116,7 +116,8 @@ final class GrowingKeyspace {
     call(router -> router.shard(key), (shard, reply) -> shard.write(change, reply), done, failed);
   }
 
-  /// Reads the version of a key linearizably, until there is a response; 0: the key is missing.
+  /// Reads the version of a key linearizably, until there is a response. A missing key has the
+  /// version 0.
   void version(Bytes key, LongConsumer done) {
     this.<Result.Ranged>call(
         router -> router.shard(key),

@@ -24,7 +24,7 @@ final class QuietWatcher {
   private final Bytes key;
   private final SplittableRandom chance;
 
-  /// The watch has all events up to this revision; 0: it starts anew.
+  /// The revision up to which the watch has all events, or 0 if it starts anew.
   private long position;
 
   QuietWatcher(GrowingKeyspace keyspace, String key) {

@@ -30,7 +30,7 @@ final class PairHistory {
   static final class Write {
     final List<Place> places;
 
-    /// The generation that acknowledged it; -1: none.
+    /// The generation that acknowledged it, or -1 if none did.
     long generation = -1;
 
     long revision = Long.MAX_VALUE;

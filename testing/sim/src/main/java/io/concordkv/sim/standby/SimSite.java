@@ -64,7 +64,7 @@ public final class SimSite {
   /// Whether clients avoid this site.
   boolean closed;
 
-  /// The shard of the other site whose records do not arrive here; 0: none.
+  /// The shard of the other site whose records do not arrive here, or 0 if all records arrive.
   long starvedShard;
 
   /// The longest delay of such a message.

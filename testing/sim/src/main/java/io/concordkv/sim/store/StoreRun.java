@@ -63,7 +63,7 @@ public final class StoreRun {
     return run(StoreSetup.draw(seed, engine), _ -> {});
   }
 
-  /// As [#run], and reports every event to `story`, line by line.
+  /// Runs one seed, and reports every event to `story`, line by line.
   public static EngineReport tell(long seed, @Nullable String engine, Consumer<String> story) {
     var setup = StoreSetup.draw(seed, engine);
     story.accept(setup.toString());

@@ -4,11 +4,11 @@ import io.concordkv.base.Bytes;
 
 /// The value of an account: its amount, and the transaction that wrote it.
 ///
-/// @param writer the number of the transaction; 0: the account was never written
+/// @param writer the number of the transaction, or 0 if the account was never written
 public record AccountBalance(long amount, long writer) {
   static final AccountBalance NONE = new AccountBalance(0, 0);
 
-  /// Parses a stored value. Empty: the account does not exist yet.
+  /// Parses a stored value, which is empty if the account does not exist yet.
   public static AccountBalance parse(Bytes value) {
     if (value.isEmpty()) {
       return NONE;

@@ -65,7 +65,7 @@ public final class BankClients {
   private final TransferGenerator transfers;
   private final TransientKeyspaces transients;
 
-  /// Null: no client uses locks.
+  /// Decides about the use of locks. It is null if no client uses them.
   private final @Nullable SplittableRandom lockChance;
 
   private final boolean everywhere;

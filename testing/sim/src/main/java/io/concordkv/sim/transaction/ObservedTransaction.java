@@ -13,8 +13,9 @@ import java.util.TreeSet;
 /// @param number identifies the transaction; positive
 /// @param calledNanos time of the first request
 /// @param answeredNanos time of the last response; [#NEVER] without one
-/// @param reads the transaction that wrote the returned value of each key; 0: the key had no value.
-///   Empty if the transaction did not commit: its reads may then be of different times
+/// @param reads the transaction that wrote the returned value of each key, or 0 if the key had no
+///   value. The map is empty if the transaction did not commit: its reads may then be of different
+///   times
 /// @param writes the keys to write
 public record ObservedTransaction(
     long number,

@@ -49,13 +49,13 @@ final class PlannedTransaction {
   /// The number of requests without a final response.
   private int sent;
 
-  /// Null: a client without locks.
+  /// The locks of the transaction, or null if its client uses none.
   @Nullable AccountLocks locks;
 
   /// The parts in [TransientKeyspaces].
   List<CommitRequest.Part> transients = List.of();
 
-  /// The tally whose add has a bound; null: none.
+  /// The tally whose add has a bound, or null if there is none.
   private @Nullable ShardKey bounded;
 
   /// Whether that bound is the lower one.
@@ -76,7 +76,7 @@ final class PlannedTransaction {
 
   /// The pair that a read returned.
   ///
-  /// @param revision 0: no pair
+  /// @param revision the revision of the key-value pair, or 0 if the key is missing
   private record Read(AccountBalance balance, long revision) {}
 
   PlannedTransaction(
@@ -125,7 +125,8 @@ final class PlannedTransaction {
     }
   }
 
-  /// The tally to read before the accounts; null: none. The commit does not validate that read.
+  /// The tally to read before the accounts, or null if there is none. The commit does not validate
+  /// that read.
   @Nullable ShardKey unreadTally() {
     return boundedAdd == null ? bounded : null;
   }

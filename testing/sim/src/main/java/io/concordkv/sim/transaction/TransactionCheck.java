@@ -63,7 +63,8 @@ public final class TransactionCheck {
     check(transactions, written, List.of());
   }
 
-  /// As [#check(Collection, Map)], and one order must also explain all `errors`.
+  /// Throws a [Violation] if the transactions break a rule, or if no single order of them also
+  /// explains all `errors`.
   static void check(
       Collection<ObservedTransaction> transactions,
       Map<ShardKey, List<Long>> written,

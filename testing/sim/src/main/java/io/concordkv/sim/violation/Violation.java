@@ -27,8 +27,8 @@ public final class Violation extends Error {
     }
   }
 
-  /// As [#unless(boolean, String, String)], for checks that run after every event. The text is
-  /// built only for a failure.
+  /// Throws a violation of `check` unless `holds` is true. The text is built only for a failure, so
+  /// it suits checks that run after every event.
   public static void unless(boolean holds, String check, Supplier<String> what) {
     if (!holds) {
       throw new Violation(check, what.get());

@@ -16,7 +16,7 @@ public record AsUser<T>(Reply<T> reply, Caller caller) implements Reply<T> {
     return new AsUser<>(reply, root());
   }
 
-  /// As [#root(Reply)], for a reply of two functions.
+  /// A reply for a request of `root` that calls `done` or `failed`.
   public static <T> Reply<T> root(Consumer<T> done, Consumer<ConcordException> failed) {
     return root(Reply.from(done, failed));
   }
@@ -30,7 +30,7 @@ public record AsUser<T>(Reply<T> reply, Caller caller) implements Reply<T> {
     return caller(credentials, null);
   }
 
-  /// The sender of a write with an idempotency key; null: none.
+  /// The sender of a write with the idempotency key `key`, which may be null.
   public static Caller caller(CallerCredentials credentials, @Nullable IdempotencyKey key) {
     return new Caller() {
       @Override

@@ -15,7 +15,8 @@ public final class EmptyWrites {
     send(at, shards, _ -> true);
   }
 
-  /// As [#send], but only in shards without a waiting write: a slow disk could not store more.
+  /// Proposes an empty write in those of `shards` that have no waiting write: a slow disk could not
+  /// store more.
   public static void sendIfIdle(SimNode at, Set<Long> shards) {
     send(at, shards, EmptyWrites::isIdle);
   }

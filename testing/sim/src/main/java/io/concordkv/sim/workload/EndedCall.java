@@ -61,7 +61,7 @@ final class EndedCall<T> implements Reply<T> {
     }
   }
 
-  /// As [#cancel()], for a write. The node must respond immediately and keep nothing of the call.
+  /// Cancels the call of a write. The node must respond immediately and keep nothing of the call.
   void cancelWrite() {
     cancel();
     if (env.alive()) {

@@ -70,7 +70,7 @@ final class RequestBursts {
     }
   }
 
-  /// Records all open writes as unanswered, when no more responses can arrive.
+  /// Records that all open writes have no response, when none can arrive any more.
   void giveUp() {
     for (var write : open) {
       world.history().unanswered(CLIENT, write.key, write.action, write.invoked);

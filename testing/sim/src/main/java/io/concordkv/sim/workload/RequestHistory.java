@@ -28,7 +28,7 @@ final class RequestHistory {
             client, key, action, new CallOutcome.Unknown(), invoked, RecordedCall.NEVER));
   }
 
-  /// Records a call as unanswered, until the returned function gets its outcome.
+  /// Records a call as open, until the returned function gets its outcome.
   Consumer<CallOutcome> pending(int client, String key, KeyAction action, long invoked) {
     int place = calls.size();
     unanswered(client, key, action, invoked);

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The sender of a request.
 ///
-/// @param user a user whose permissions count; null: the administrator
+/// @param user a user whose permissions count, or null for the administrator
 record RequestSender(@Nullable Identity user, CallerCredentials credentials) {
   static final RequestSender ROOT =
       new RequestSender(null, new CallerCredentials.Certificate(AuthUser.ROOT));

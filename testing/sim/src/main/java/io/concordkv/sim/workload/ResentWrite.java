@@ -104,7 +104,7 @@ public final class ResentWrite {
     }
   }
 
-  /// @param awaited the attempt that gets the response; 0: it is lost
+  /// @param awaited the attempt that gets the response, or 0 if the response is lost
   private void deliver(IdempotencyKey named, int awaited) {
     var replica = client.replicas.get();
     if (replica != null) {

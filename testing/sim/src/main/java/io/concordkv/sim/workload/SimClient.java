@@ -39,11 +39,11 @@ final class SimClient {
   private final SimClients world;
   private final SplittableRandom chance;
 
-  /// Whether the client never writes. A reader has no unanswered writes, so it can keep asking a
-  /// deposed leader.
+  /// Whether the client never writes. A reader has no open writes, so it can keep asking a deposed
+  /// leader.
   private final boolean reader;
 
-  /// Null: its writes have no idempotency keys.
+  /// Resends this client's writes. It is null if they have no idempotency keys.
   private final ResentWrite.@Nullable Client keyed;
 
   private @Nullable SimNode node;

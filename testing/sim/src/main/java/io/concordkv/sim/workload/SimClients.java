@@ -323,7 +323,7 @@ public final class SimClients {
     write(member, node, mutation, RequestSender.ROOT);
   }
 
-  /// As [#write(SimNode, Node, Mutation)], in the name of `by`.
+  /// Sends a write in the name of `by`.
   void write(SimNode member, Node node, Mutation mutation, RequestSender by) {
     var ask = writes.ask(mutation, member.id());
     node.defaultShard().write(mutation, users.change(by, mutation, answers(ask, _ -> {}, _ -> {})));

@@ -123,8 +123,8 @@ final class UserAdministrator {
         AsUser.caller(by.credentials()));
   }
 
-  /// As [#reply], for a change of the keyspace. Its permission counts when it is applied, but a
-  /// member may accept a session that has just ended elsewhere.
+  /// Returns a reply that checks the permissions for a change of the keyspace. Its permission
+  /// counts when it is applied, but a member may accept a session that has just ended elsewhere.
   <T> Reply<T> change(RequestSender by, Mutation mutation, Reply<T> reply) {
     var user = by.user();
     var lasting =
@@ -139,7 +139,7 @@ final class UserAdministrator {
         reply);
   }
 
-  /// As [#reply], for a question about a lease.
+  /// Returns a reply that checks the permissions for a question about a lease.
   ///
   /// @param write whether it extends the lease
   <T> Reply<T> lease(RequestSender by, Node node, long lease, boolean write, Reply<T> reply) {

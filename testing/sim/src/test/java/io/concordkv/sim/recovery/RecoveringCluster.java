@@ -187,7 +187,7 @@ final class RecoveringCluster {
     }
   }
 
-  /// As [#write(int)], for one shard.
+  /// Makes `count` writes in one shard.
   void write(long shard, int count) {
     var client = Objects.requireNonNull(writes.get(shard));
     for (int i = 0; i < count; i++) {

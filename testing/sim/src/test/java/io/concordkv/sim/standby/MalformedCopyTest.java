@@ -138,7 +138,8 @@ class MalformedCopyTest {
     return destination;
   }
 
-  /// Restores, uses the result, and restarts. Returns the first error; empty: none.
+  /// Restores, uses the result, and restarts. Returns the first error, or an empty text if there is
+  /// none.
   private String restore(Bytes base, List<Bytes> commands) {
     var error = "";
     try {
