@@ -9,7 +9,9 @@ import io.concordkv.edge.audit.AuditLog;
 import io.concordkv.edge.auth.ExternalLogins;
 import io.concordkv.edge.call.ClusterAuthentication;
 import io.concordkv.edge.call.ProcessLimits;
+import io.concordkv.edge.clients.ClientConnections;
 import io.concordkv.edge.clients.OpenClients;
+import io.concordkv.edge.clients.OpenWatches;
 import io.concordkv.edge.feature.ServerContext;
 import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.forward.FrameReceiver;
@@ -91,7 +93,7 @@ public final class ConcordServer implements AutoCloseable {
     var arrivals = ArrivalMemory.of(node.memory());
     var keyspaces = new HostedKeyspaces(node.shards(), node.keyspaces(), node.cuts());
     var methods = new KeyspaceMethods();
-    var clients = new OpenClients();
+    var clients = new OpenClients(new ClientConnections(), new OpenWatches());
     var server =
         new ServerContext(
             node, keyspaces, methods, clients, config.limits().within(node.memory()), audit);
@@ -120,13 +122,12 @@ public final class ConcordServer implements AutoCloseable {
                 services.methods(),
                 config.limits().receiveBytes(),
                 services.memoryOf(KeyspaceSelector.DEFAULT).requests(),
-                loop::schedule)
+                loop::schedule,
+                calls)
             : null;
     calls.count(services.definitions());
     var page = new MetricsPage(node, rules.metrics(), config.slowCalls(), keyspaces::isLeaderless);
-    if (gateway != null) {
-      gateway.countWith(calls);
-    }
+
     var checks =
         new HealthChecks(
             new CatchUpHealth(

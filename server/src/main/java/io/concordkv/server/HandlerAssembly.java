@@ -158,7 +158,7 @@ final class HandlerAssembly {
   }
 
   private HttpFront front(String name, LocalMethods methods, KeyspaceHealth health) {
-    return paths.front(gateway(name, methods), paths.ofKeyspace(new HealthChecks(health)));
+    return paths.front(gateway(name, methods), paths.ofKeyspace(HealthChecks.ofKeyspace(health)));
   }
 
   /// The audit log has these refusals under the keyspace of the port.
@@ -198,14 +198,12 @@ final class HandlerAssembly {
     if (!config.httpRules().gateway()) {
       return null;
     }
-    var gateway =
-        new JsonGateway(
-            methods,
-            config.limits().receiveBytes(),
-            services.memoryOf(name).requests(),
-            loop::schedule);
-    gateway.countWith(calls);
-    return gateway;
+    return new JsonGateway(
+        methods,
+        config.limits().receiveBytes(),
+        services.memoryOf(name).requests(),
+        loop::schedule,
+        calls);
   }
 
   RequestProxy proxy() {

@@ -30,7 +30,16 @@ public record HttpRules(
     boolean console,
     Set<String> ownHosts) {
   public static final HttpRules DEFAULT =
-      new HttpRules(List.of(), List.of(), true, false, false, new MemberMetrics(), List.of());
+      new HttpRules(
+          List.of(),
+          List.of(),
+          true,
+          false,
+          false,
+          new MemberMetrics(),
+          List.of(),
+          false,
+          Set.of());
 
   public HttpRules {
     origins = List.copyOf(origins);
@@ -39,25 +48,7 @@ public record HttpRules(
     ownHosts = Set.copyOf(ownHosts);
   }
 
-  /// Without the console.
-  public HttpRules(
-      List<String> origins,
-      List<String> hosts,
-      boolean gateway,
-      boolean profiling,
-      boolean extensiveMetrics,
-      MemberMetrics metrics,
-      List<ListenAddress> listen) {
-    this(origins, hosts, gateway, profiling, extensiveMetrics, metrics, listen, false, Set.of());
-  }
-
   public HttpRules withListen(List<ListenAddress> listen) {
-    return new HttpRules(
-        origins, hosts, gateway, profiling, extensiveMetrics, metrics, listen, console, ownHosts);
-  }
-
-  /// Sets whether the console is served, and the hosts under which it may be opened.
-  public HttpRules withConsole(boolean console, Set<String> ownHosts) {
     return new HttpRules(
         origins, hosts, gateway, profiling, extensiveMetrics, metrics, listen, console, ownHosts);
   }

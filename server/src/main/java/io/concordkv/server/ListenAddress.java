@@ -14,19 +14,15 @@ public record ListenAddress(SocketAddress address, boolean plain, boolean secure
     Check.that(plain || secure, "an address accepts one kind of connections or both");
   }
 
-  public ListenAddress(SocketAddress address, boolean plain, boolean secure) {
-    this(address, plain, secure, "");
-  }
-
   public ListenAddress withKeyspace(String name) {
     return new ListenAddress(address, plain, secure, name);
   }
 
   public static ListenAddress plain(SocketAddress address) {
-    return new ListenAddress(address, true, false);
+    return new ListenAddress(address, true, false, "");
   }
 
   public static ListenAddress secure(SocketAddress address) {
-    return new ListenAddress(address, false, true);
+    return new ListenAddress(address, false, true, "");
   }
 }

@@ -54,6 +54,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -74,7 +75,7 @@ final class ErrorDetailsIT {
 
   @BeforeAll
   static void start() {
-    var auth = new AuthOptions(4, Duration.ofHours(1), null);
+    var auth = new AuthOptions(4, Duration.ofHours(1), null, Map.of(), false);
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.auth(auth));
     channel = channelTo(server.port()).build();
     var keyspaces = KeyspacesGrpc.newBlockingStub(channel);

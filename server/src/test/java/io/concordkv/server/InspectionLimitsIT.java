@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,16 @@ final class InspectionLimitsIT {
   static void open(@TempDir Path directory) {
     var allSlow = new SlowCallRules(Duration.ofNanos(1), Duration.ofSeconds(1));
     var anyPage =
-        new HttpRules(List.of("*"), List.of(), true, false, false, new MemberMetrics(), List.of());
+        new HttpRules(
+            List.of("*"),
+            List.of(),
+            true,
+            false,
+            false,
+            new MemberMetrics(),
+            List.of(),
+            false,
+            Set.of());
     server =
         LiveServer.open(
             directory, NodeConfig.DEFAULT, config -> config.slowCalls(allSlow).httpRules(anyPage));

@@ -34,6 +34,7 @@ import io.concordkv.transport.Frame;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -73,7 +74,7 @@ final class LateUsersIT {
   @ValueSource(ints = {0, 1})
   void the_first_users_of_the_cluster_end_the_access_of_earlier_clients(
       int shards, @TempDir Path own) {
-    var auth = new AuthOptions(4, Duration.ofHours(1), null);
+    var auth = new AuthOptions(4, Duration.ofHours(1), null, Map.of(), false);
     try (var other = LiveServer.open(own, NodeConfig.DEFAULT, config -> config.auth(auth))) {
       var to = channelTo(other.port()).build();
       try {

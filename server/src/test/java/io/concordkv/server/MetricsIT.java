@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,7 +50,8 @@ final class MetricsIT {
   @Test
   void the_metrics_of_the_dashboard_follow_the_load() throws IOException {
     var metrics = new MemberMetrics();
-    var rules = new HttpRules(List.of(), List.of(), true, false, true, metrics, List.of());
+    var rules =
+        new HttpRules(List.of(), List.of(), true, false, true, metrics, List.of(), false, Set.of());
     try (var server =
         LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules))) {
       var before = scrape(server);
@@ -81,7 +83,16 @@ final class MetricsIT {
   @Timeout(120)
   void operations_watches_and_leases_are_counted() throws IOException {
     var rules =
-        new HttpRules(List.of(), List.of(), true, false, false, new MemberMetrics(), List.of());
+        new HttpRules(
+            List.of(),
+            List.of(),
+            true,
+            false,
+            false,
+            new MemberMetrics(),
+            List.of(),
+            false,
+            Set.of());
     var create = "{\"create_request\":{\"key\":\"YQ==\"}}".getBytes(StandardCharsets.UTF_8);
     try (var server =
         LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules))) {

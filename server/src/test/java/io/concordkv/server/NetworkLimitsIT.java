@@ -41,7 +41,9 @@ final class NetworkLimitsIT {
   @BeforeEach
   void open(@TempDir Path directory) {
     var usual = RequestLimits.DEFAULT;
-    var limits = new RequestLimits(usual.requestBytes(), MANY_OPERATIONS, usual.quotaBytes());
+    var limits =
+        new RequestLimits(
+            usual.requestBytes(), MANY_OPERATIONS, usual.quotaBytes(), Long.MAX_VALUE);
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.limits(limits));
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", server.port())

@@ -31,6 +31,7 @@ import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -48,7 +49,7 @@ final class RevokedAccessIT {
 
   @BeforeAll
   static void start() {
-    var auth = new AuthOptions(4, Duration.ofHours(1), null);
+    var auth = new AuthOptions(4, Duration.ofHours(1), null, Map.of(), false);
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.auth(auth));
     channel = channelTo(server.port()).build();
     var keyspaces = KeyspacesGrpc.newBlockingStub(channel);

@@ -53,6 +53,7 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -88,7 +89,7 @@ final class RevokedStreamsIT {
 
   @BeforeAll
   static void start() {
-    var auth = new AuthOptions(4, Duration.ofHours(1), null);
+    var auth = new AuthOptions(4, Duration.ofHours(1), null, Map.of(), false);
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.auth(auth));
     channel = channelTo(server.port()).build();
     for (var name : List.of("sharded", "closed", "tenant")) {

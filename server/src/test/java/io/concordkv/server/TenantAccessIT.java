@@ -103,7 +103,7 @@ final class TenantAccessIT {
             config ->
                 config
                     .listen(List.of(port, port.withKeyspace("ported")))
-                    .auth(new AuthOptions(4, Duration.ofHours(1), null))
+                    .auth(new AuthOptions(4, Duration.ofHours(1), null, Map.of(), false))
                     .keyspaces(new KeyspaceRules("kv.example", null)));
     channel = channelTo(server.port()).build();
     ported = channelTo(server.port("ported")).build();

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -34,7 +35,16 @@ final class WebSocketIT {
   static void open(@TempDir Path directory) {
     client = HttpClient.newHttpClient();
     var rules =
-        new HttpRules(List.of(PAGE), List.of(), true, false, false, new MemberMetrics(), List.of());
+        new HttpRules(
+            List.of(PAGE),
+            List.of(),
+            true,
+            false,
+            false,
+            new MemberMetrics(),
+            List.of(),
+            false,
+            Set.of());
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules));
   }
 

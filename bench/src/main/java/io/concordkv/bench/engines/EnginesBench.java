@@ -44,7 +44,7 @@ public final class EnginesBench {
     budget = Duration.ofMillis(number(settings, "BUDGET_MS", 3000));
     long cache = number(settings, "CACHE", 512);
     long buffer = number(settings, "BUFFER", 64);
-    way = new Way(false, cache << 20, buffer << 20);
+    way = new Way(false, cache << 20, buffer << 20, false);
     var all = AvailableTargets.all().stream().map(TargetFactory::name).toList();
     targets = settings.getOrDefault("TARGETS", String.join(",", all));
     var chosen = settings.getOrDefault("WORKLOADS", "");

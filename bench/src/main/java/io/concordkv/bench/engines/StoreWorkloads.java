@@ -50,7 +50,7 @@ final class StoreWorkloads {
     this.store = store;
     this.count = count;
     this.directory = directory;
-    way = new Way(false, (long) count * pairs.bytes() / DATA_PER_CACHE, BUFFER_BYTES);
+    way = new Way(false, (long) count * pairs.bytes() / DATA_PER_CACHE, BUFFER_BYTES, false);
   }
 
   /// Ends like a killed process, a little after its last writes.

@@ -30,12 +30,9 @@ record TargetFactory(String name, Set<Trait> traits, String survives, Opener ope
   /// @param bufferBytes size of the write buffer in memory
   /// @param transactional whether [BenchTarget#exchange] is used
   record Way(boolean synced, long cacheBytes, long bufferBytes, boolean transactional) {
-    Way(boolean synced, long cacheBytes, long bufferBytes) {
-      this(synced, cacheBytes, bufferBytes, false);
-    }
 
     Way durable() {
-      return new Way(true, cacheBytes, bufferBytes);
+      return new Way(true, cacheBytes, bufferBytes, false);
     }
   }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("heavy")
 class AvailableTargetsTest {
   private static final int PAIRS = 600;
-  private static final Way WAY = new Way(false, 4 << 20, 1 << 20);
+  private static final Way WAY = new Way(false, 4 << 20, 1 << 20, false);
 
   private final GeneratedPairs pairs = new GeneratedPairs(PAIRS, GeneratedPairs.VALUE_BYTES);
   private final TreeMap<Bytes, Bytes> model = new TreeMap<>();

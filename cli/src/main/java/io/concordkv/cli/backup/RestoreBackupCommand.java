@@ -300,7 +300,7 @@ final class RestoreBackupCommand extends OfRepository {
           "the repository has no change between "
               + BackupTimes.shown(point.millis())
               + " and the requested time");
-    } else if (new BackupIndex.Gap(point.savedMillis(), point.millis()).isLong()) {
+    } else if (BackupIndex.Gap.between(point.savedMillis(), point.millis()).isLong()) {
       warn("some shards lack the changes after " + BackupTimes.shown(point.savedMillis()));
     }
     if (!keyspace.isEmpty()

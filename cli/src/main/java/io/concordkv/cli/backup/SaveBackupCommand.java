@@ -25,7 +25,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -108,9 +107,8 @@ final class SaveBackupCommand extends OfRepository {
                 RepositoryDestination.create(
                     new RepositoryWorker(env, env.workers(), repository),
                     OBJECT_BYTES,
-                    RepositoryClaim.first(repository, adopt)
-                        .byEmptyCluster(empty)
-                        .checkedBy(check()),
+                    RepositoryClaim.ofSingleBackup(
+                        repository, () -> env.clock().wall().toEpochMilli(), check(), adopt, empty),
                     left);
             follow(
                 env,
@@ -165,20 +163,17 @@ final class SaveBackupCommand extends OfRepository {
   }
 
   private SingleSaveCheck check() {
-    return new SingleSaveCheck(this::schedules, time -> LockSupport.parkNanos(time.toNanos()))
-        .comparing(() -> {
-          var status = currentStatus();
-          return Optional.<List<String>>of(status.getManualIdsList())
-              .filter(ids -> !ids.isEmpty() || !status.hasManual());
-        });
+    return new SingleSaveCheck(
+        this::schedules,
+        () -> currentStatus().getManualIdsList(),
+        time -> LockSupport.parkNanos(time.toNanos()));
   }
 
-  /// A member of an older release tells no token, so its schedules count as the writer.
   private List<SingleSaveCheck.Schedule> schedules() {
     return currentStatus().getSchedulesList().stream()
         .map(each ->
             new SingleSaveCheck.Schedule(
-                each.hasWriterToken() ? each.getWriterToken() : Long.MAX_VALUE,
+                each.getWriterToken(),
                 each.getLocation(),
                 each.getBackupsList().stream().map(ListedBackup::getId).toList()))
         .toList();

@@ -84,7 +84,7 @@ public abstract class ClientCommand implements Callable<Integer> {
   }
 
   protected KvPrinter printer() {
-    return new KvPrinter(out(), format(), options().hex());
+    return new KvPrinter(out(), format(), options().hex(), false, false);
   }
 
   /// Fails before any request if the command has no table output.

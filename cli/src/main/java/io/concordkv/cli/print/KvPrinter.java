@@ -19,9 +19,6 @@ import io.concordkv.proto.mvccpb.KeyValue;
 /// @param valuesOnly omit the keys in the simple format
 public record KvPrinter(
     ResultOutput out, OutputFormat format, boolean hex, boolean valuesOnly, boolean countOnly) {
-  public KvPrinter(ResultOutput out, OutputFormat format, boolean hex) {
-    this(out, format, hex, false, false);
-  }
 
   public void put(PutResponse answer) {
     print(answer, () -> simplePut(answer), () -> putFields(answer));

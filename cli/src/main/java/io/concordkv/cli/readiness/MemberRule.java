@@ -5,7 +5,6 @@ import io.concordkv.member.config.ServerSettings;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.MemberReport;
 import io.concordkv.proto.v1.MemberSetting;
-import io.concordkv.proto.v1.SilentMember;
 import java.util.ArrayList;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -15,7 +14,7 @@ import java.util.stream.Stream;
 /// @param problem the finding, with `%s` for the names of the members that violate the condition
 /// @param condition throws [Unreported] if the report lacks a value
 record MemberRule(String problem, String nextStep, Predicate<MemberReport> condition) {
-  /// A report lacks a value, because its member runs an older release.
+  /// A report lacks a value, such as a setting that was added after the release of its member.
   static final class Unreported extends RuntimeException {
     Unreported() {
       super(null, null, false, false);
@@ -66,7 +65,7 @@ record MemberRule(String problem, String nextStep, Predicate<MemberReport> condi
       }
       try {
         if (!member.hasReport()) {
-          (isOlder(facts, member) ? older : silent).add(name(member));
+          silent.add(name(member));
         } else if (!condition.test(member.getReport())) {
           failing.add(name(member));
         }
@@ -90,12 +89,5 @@ record MemberRule(String problem, String nextStep, Predicate<MemberReport> condi
           "Upgrade all members.");
     }
     return CheckResult.passed("");
-  }
-
-  private static boolean isOlder(ProductionFacts facts, MemberDescription member) {
-    return facts.diagnosis().getCluster().getSilentList().stream()
-        .anyMatch(each ->
-            each.getId() == member.getId()
-                && each.getReason() == SilentMember.Reason.OLDER_RELEASE);
   }
 }

@@ -32,9 +32,6 @@ final class RecoveryChecks {
   /// Passes if one schedule is in order, and the members agree on all targets. The check `health`
   /// reports other schedules that fail.
   static CheckResult backup(ProductionFacts facts) {
-    if (!facts.diagnosis().getCluster().hasBackups()) {
-      return unknown("The called member does not report its backups.", "Upgrade all members.");
-    }
     var status = facts.diagnosis().getCluster().getBackups();
     if (status.getSchedulesCount() == 0) {
       return failed("The cluster has no backup schedule.", firstSchedule(status));

@@ -65,7 +65,7 @@ final class EtcdProbes implements AutoCloseable {
       }
       return sighting;
     } catch (IllegalArgumentException unusable) {
-      return new EtcdAccess.Sighting(address, EtcdAccess.Reach.SILENT);
+      return EtcdAccess.Sighting.withoutHeader(address, EtcdAccess.Reach.SILENT);
     } finally {
       if (client != null) {
         client.close();
@@ -79,7 +79,7 @@ final class EtcdProbes implements AutoCloseable {
     try {
       return identified.apply(client.maintenance().status(endpoint).getHeader());
     } catch (ClientException.Unreachable failure) {
-      return new EtcdAccess.Sighting(
+      return EtcdAccess.Sighting.withoutHeader(
           address,
           hasStopped(endpoint, failure) ? EtcdAccess.Reach.REFUSED : EtcdAccess.Reach.SILENT);
     } catch (ClientException failure) {
@@ -89,8 +89,8 @@ final class EtcdProbes implements AutoCloseable {
               .maintenance()
               .identify(endpoint)
               .map(identified)
-              .orElse(new EtcdAccess.Sighting(address, EtcdAccess.Reach.UNIDENTIFIED))
-          : new EtcdAccess.Sighting(address, EtcdAccess.Reach.SILENT);
+              .orElse(EtcdAccess.Sighting.withoutHeader(address, EtcdAccess.Reach.UNIDENTIFIED))
+          : EtcdAccess.Sighting.withoutHeader(address, EtcdAccess.Reach.SILENT);
     }
   }
 

@@ -14,7 +14,6 @@ import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.MemberReport;
 import io.concordkv.proto.v1.PairStatus;
 import io.concordkv.proto.v1.ShardDescription;
-import io.concordkv.proto.v1.SilentMember;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,9 +141,6 @@ final class ProductionReportTest {
     cluster.getMembersBuilder(0).getReportBuilder().clearStateMemoryLimitBytes().clearSettings();
     expect(ProductionCheck.MEMORY, UNKNOWN, "older release on n1");
     expect(ProductionCheck.SAFEGUARDS, UNKNOWN, "older release on n1");
-    cluster.getMembersBuilder(1).clearReport();
-    cluster.addSilentBuilder().setId(2).setReason(SilentMember.Reason.OLDER_RELEASE);
-    expect(ProductionCheck.COMPACTION, UNKNOWN, "older release on n2");
   }
 
   @Test
@@ -239,8 +235,6 @@ final class ProductionReportTest {
     expect(ProductionCheck.BACKUP, UNKNOWN, "waits");
     schedule.clearProveMillis();
     expect(ProductionCheck.BACKUP, FAILED, "never tries");
-    cluster.clearBackups();
-    expect(ProductionCheck.BACKUP, UNKNOWN, "does not report");
   }
 
   @Test

@@ -167,6 +167,7 @@ final class NonInterferenceProperty {
         gen.oneIn(6) ? revision - gen.below(20) : 0,
         gen.oneIn(6) ? revision - gen.below(5) : 0,
         0,
+        0,
         0);
   }
 

@@ -362,7 +362,8 @@ final class SecondTermTest {
       backups.connect(Map.of("t", new RepositoryWorker(env, env.workers(), repository)), null);
     }
     long now = backups.nowMillis();
-    backups.schedule("t", _ -> new BackupSchedule("t", 3_600_000, 0, 1000, now), counted());
+    backups.schedule(
+        "t", _ -> new BackupSchedule("t", 3_600_000, 0, 1000, now, 0, false), counted());
     return () ->
         backups.table().state("t").requestedMillis() == now
             && backups.table().state("t").error().isEmpty();

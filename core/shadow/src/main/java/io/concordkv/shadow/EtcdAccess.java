@@ -47,8 +47,8 @@ public interface EtcdAccess {
 
   /// @param header the ids and the applied revision, if the server is identified
   record Sighting(String address, Reach reach, ResponseHeader header) {
-    public Sighting(String address, Reach reach) {
-      this(address, reach, ResponseHeader.getDefaultInstance());
+    public static Sighting withoutHeader(String address, Reach reach) {
+      return new Sighting(address, reach, ResponseHeader.getDefaultInstance());
     }
 
     boolean shows(long cluster) {

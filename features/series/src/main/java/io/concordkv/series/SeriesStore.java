@@ -61,6 +61,7 @@ interface SeriesStore {
         0,
         0,
         0,
+        0,
         0);
   }
 

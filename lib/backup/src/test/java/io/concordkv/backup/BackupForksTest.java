@@ -245,7 +245,7 @@ final class BackupForksTest {
   void an_adoption_ends_a_fork_in_spite_of_a_wrong_clock(int hoursBefore, int hoursAfter) {
     for (var world : List.of(owner, clone)) {
       world.simulation.clock("leader").jumpWall(Duration.ofHours(hoursBefore));
-      world.schedule = new BackupSchedule("test", 100_000_000, 100_000_000, 300, 1);
+      world.schedule = new BackupSchedule("test", 100_000_000, 100_000_000, 300, 1, 0, false);
     }
     fork(20, 20);
     assertRestoreAsks();

@@ -10,7 +10,6 @@ import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainWriter;
-import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.Bytes;
@@ -121,7 +120,8 @@ final class BackupHistoryTest {
   @Test
   void a_new_feature_level_is_saved_although_the_keyspaces_are_the_same() {
     var keyspaces = chain.at(RestorePoint.LATEST).catalog().keyspaces();
-    chain.writer.catalog(new ClusterCatalog(ModelCluster.ID, 1, 2, keyspaces));
+    chain.writer.catalog(
+        new ClusterCatalog(ModelCluster.ID, 1, 2, keyspaces, SourceIdentity.UNKNOWN));
     chain.commit();
     assertThat(chain.at(RestorePoint.LATEST).catalog().featureLevel()).isEqualTo(2);
   }
@@ -130,13 +130,15 @@ final class BackupHistoryTest {
   @CsvSource({"4, 2", "2, 4"})
   void a_backup_does_not_continue_with_another_founding_or_lineage(long founding, long lineage) {
     var own = new WrittenChain(keyspace("a", false, 1));
-    var catalog = new ClusterCatalog(ModelCluster.ID, 1, 1, List.of(keyspace("a", false, 1)));
+    var catalog =
+        new ClusterCatalog(
+            ModelCluster.ID, 1, 1, List.of(keyspace("a", false, 1)), SourceIdentity.UNKNOWN);
     own.writer =
-        ChainWriter.create(
-            RepositoryClaim.first(own.repository, true), 1, true, List.of(), own.millis);
+        ChainWriter.create(OwnerClaims.of(own.repository, true), 1, true, List.of(), own.millis);
     own.writer.catalog(
-        catalog.of(new SourceIdentity(new HistoryIds(2, 2, 2, false), List.of(), 0)));
-    var other = new SourceIdentity(new HistoryIds(founding, lineage, 2, false), List.of(), 0);
+        catalog.of(new SourceIdentity(new HistoryIds(2, 2, 2, false), List.of(), 0, List.of())));
+    var other =
+        new SourceIdentity(new HistoryIds(founding, lineage, 2, false), List.of(), 0, List.of());
     assertThatThrownBy(() -> own.writer.catalog(catalog.of(other)))
         .hasMessageContaining("was replaced");
   }
@@ -147,7 +149,7 @@ final class BackupHistoryTest {
     var catalog = chain.at(RestorePoint.LATEST).catalog();
     chain.writer =
         ChainWriter.create(
-            RepositoryClaim.first(chain.repository, false),
+            OwnerClaims.of(chain.repository, false),
             1,
             false,
             partial ? List.of("left-out") : List.of(),

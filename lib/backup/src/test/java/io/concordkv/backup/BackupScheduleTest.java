@@ -38,7 +38,7 @@ final class BackupScheduleTest {
   @Test
   void a_target_that_damages_new_backups_keeps_the_last_intact_one() {
     var world = new ScheduledCluster(1, null);
-    world.schedule = new BackupSchedule("test", 2000, 0, 0, 1);
+    world.schedule = new BackupSchedule("test", 2000, 0, 0, 1, 0, false);
     world.run(1000, () -> {});
     var intact = world.repository.backups().getFirst();
     world.listings.damages = name -> name.contains("/data-");
@@ -56,7 +56,7 @@ final class BackupScheduleTest {
   @Test
   void the_source_keeps_its_journals_while_the_target_is_unreachable_for_minutes() {
     var world = new ScheduledCluster(1, null);
-    world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 1);
+    world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 1, 0, false);
     world.run(1500, () -> {});
     world.listings.unreachable = _ -> true;
     world.cluster.put(1);

@@ -85,7 +85,7 @@ final class ChainChecksTest {
   @Test
   void the_inventory_finds_each_lost_or_emptied_object_of_each_run() {
     appendRecords(6, 12);
-    chain.writer = ChainWriter.resume(chain.repository, chain.id, 1);
+    chain.writer = ChainWriter.resume(OwnerClaims.of(chain.repository, false), chain.id, 1, true);
     appendRecords(13, 21);
     // The last index of the run has no data.
     chain.commit();

@@ -9,7 +9,6 @@ import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.NewestBackup;
 import io.concordkv.backup.repository.Repository;
-import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.backup.repository.SingleSaveCheck;
@@ -40,7 +39,7 @@ final class MissingEndTest {
     var world = new ScheduledCluster(1, null);
     world.listings.delayMillis = delayMillis;
     world.cluster.ids = new HistoryIds(1, 2, 3, false);
-    world.schedule = new BackupSchedule("test", DAY, DAY, uploadMillis, 1);
+    world.schedule = new BackupSchedule("test", DAY, DAY, uploadMillis, 1, 0, false);
     write(world, 2000);
     return world;
   }
@@ -153,7 +152,7 @@ final class MissingEndTest {
   private ChainWriter unconfirmed(int objectBytes) {
     var writer =
         ChainWriter.create(
-            RepositoryClaim.first(world.repository, false),
+            OwnerClaims.of(world.repository, false),
             objectBytes,
             false,
             List.of(),
@@ -369,7 +368,7 @@ final class MissingEndTest {
     assertThat(attempts).hasSizeBetween(3, 10);
     assertThat(each.state.error()).isNotEmpty();
 
-    each.schedule = new BackupSchedule("test", DAY, DAY, 300, 2);
+    each.schedule = new BackupSchedule("test", DAY, DAY, 300, 2, 0, false);
     each.run(12_000, () -> {});
     assertThat(each.state.error()).as("a request does not wait").isEmpty();
   }
@@ -388,7 +387,7 @@ final class MissingEndTest {
   void an_unlisted_or_headless_newest_backup_is_not_replaced_by_an_older_one() {
     var older = world.state.current();
     long before = world.cluster.now() - 500;
-    world.schedule = new BackupSchedule("test", DAY, DAY, 300, 2);
+    world.schedule = new BackupSchedule("test", DAY, DAY, 300, 2, 0, false);
     write(world, 3000);
     var newest = world.state.current();
     world.listings.fault =
@@ -412,7 +411,7 @@ final class MissingEndTest {
   @Test
   void pruning_deletes_all_objects_behind_a_cut_listing() {
     var old = world.state.current();
-    world.schedule = new BackupSchedule("test", DAY, DAY, 300, 2);
+    world.schedule = new BackupSchedule("test", DAY, DAY, 300, 2, 0, false);
     write(world, 3000);
     world.listings.fault =
         names ->

@@ -319,7 +319,8 @@ final class ModelCluster implements JournalSource {
     return new SourceIdentity(
         ids,
         List.of(),
-        keyspaces - (int) live().stream().map(each -> each.keyspace).distinct().count());
+        keyspaces - (int) live().stream().map(each -> each.keyspace).distinct().count(),
+        List.of());
   }
 
   @Override

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.GapCause;
 import io.concordkv.backup.repository.Repository;
-import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.base.Bytes;
@@ -34,7 +34,7 @@ final class ReplacedKeyspaceTest {
   private final Repository repository = new ScheduledCluster(1, null).repository;
   private final TreeMap<Long, Long> cut = new TreeMap<>();
   private ChainWriter writer =
-      ChainWriter.create(RepositoryClaim.first(repository, false), 1000, true, List.of(), 1000);
+      ChainWriter.create(OwnerClaims.of(repository, false), 1000, true, List.of(), 1000);
   private long version;
   private long seenMillis;
 
@@ -58,7 +58,10 @@ final class ReplacedKeyspaceTest {
   }
 
   private void catalog(long millis, ClusterCatalog.Keyspace... keyspaces) {
-    writer.catalog(new ClusterCatalog(1, ++version, 1, List.of(keyspaces)), seenMillis, millis);
+    writer.catalog(
+        new ClusterCatalog(1, ++version, 1, List.of(keyspaces), SourceIdentity.UNKNOWN),
+        seenMillis,
+        millis);
     seenMillis = millis;
   }
 
@@ -96,7 +99,7 @@ final class ReplacedKeyspaceTest {
   }
 
   private void resume() {
-    writer = ChainWriter.resume(RepositoryClaim.again(repository, 0), writer.id(), 1000, true);
+    writer = ChainWriter.resume(OwnerClaims.of(repository, false), writer.id(), 1000, true);
     seenMillis = 0;
     replaced(9000);
   }

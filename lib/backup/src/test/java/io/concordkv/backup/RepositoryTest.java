@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
@@ -91,7 +92,7 @@ final class RepositoryTest {
 
   @Test
   void pruning_keeps_the_whole_period_and_nothing_older() {
-    world.schedule = new BackupSchedule("test", 1000, 2500, 300, 1);
+    world.schedule = new BackupSchedule("test", 1000, 2500, 300, 1, 0, false);
     world.run(4000);
     for (int i = 0; i < 20; i++) {
       world.run(220);
@@ -199,10 +200,11 @@ final class RepositoryTest {
   void another_cluster_and_a_place_without_backups_are_refused() {
     assertThatThrownBy(world.repository::backups)
         .hasMessageContaining("there is no backup repository");
-    world.repository.claim(ModelCluster.ID);
+    OwnerClaims.of(world.repository, false).take(ModelCluster.ID, SourceIdentity.UNKNOWN);
     assertThatThrownBy(() -> world.at(RestorePoint.LATEST))
         .hasMessageContaining("has no complete backup");
-    assertThatThrownBy(() -> world.repository.claim(8))
+    assertThatThrownBy(
+            () -> OwnerClaims.of(world.repository, false).take(8, SourceIdentity.UNKNOWN))
         .hasMessageContaining("has the backups of the cluster 7");
   }
 

@@ -11,7 +11,6 @@ import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainVerifier;
-import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.store.BackupException;
@@ -82,7 +81,7 @@ final class RestorePointTest {
   @Test
   void many_small_objects_are_sent_in_groups() {
     world.simulation.withoutFaultSites();
-    world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 100, 1);
+    world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 100, 1, 0, false);
     world.run(45_000, () -> world.cluster.put(1));
     var point = world.at(RestorePoint.LATEST);
     var calls = new AtomicInteger();
@@ -231,7 +230,7 @@ final class RestorePointTest {
             env,
             world.cluster,
             RepositoryDestination.create(
-                worker, 1, RepositoryClaim.first(worker.repository(), false), List.of(skipped)),
+                worker, 1, OwnerClaims.of(worker.repository(), false), List.of(skipped)),
             new CopyJob.Options(Duration.ofMillis(20), Duration.ZERO, 1, List.of(skipped)),
             false);
     world.simulation.runFor(Duration.ofSeconds(2));

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.repository.BackupCoverage;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.Repository;
-import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.base.Bytes;
 import io.concordkv.testkit.Repetitions;
@@ -35,7 +35,7 @@ final class SavedTimesProperty {
 
   @Test
   void a_gap_is_listed_while_the_next_backup_is_still_behind() {
-    var gaps = List.of(new BackupIndex.Gap(2100, 2600));
+    var gaps = List.of(BackupIndex.Gap.between(2100, 2600));
     var previous = new BackupCoverage(1000, 2800, true, gaps);
     var next = new BackupCoverage(2200, 2000, true, gaps);
     assertThat(BackupCoverage.gapsInOrder(List.of(previous, next))).isEqualTo(gaps);
@@ -118,10 +118,9 @@ final class SavedTimesProperty {
 
   private static void save(Repository repository, long from, long to, boolean idle) {
     var writer =
-        ChainWriter.create(
-            RepositoryClaim.first(repository, false), 1000, to > from, List.of(), from);
+        ChainWriter.create(OwnerClaims.of(repository, false), 1000, to > from, List.of(), from);
     var cut = new ShardPositions(new TreeMap<>(Map.of(1L, 1L)));
-    writer.catalog(new ClusterCatalog(1, 1, 1, List.of()));
+    writer.catalog(new ClusterCatalog(1, 1, 1, List.of(), SourceIdentity.UNKNOWN));
     writer.append(
         new ShardItems(
             1,

@@ -7,7 +7,6 @@ import io.concordkv.backup.journal.ContentHash;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.repository.ChainWriter;
-import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.RestoreProof;
@@ -27,7 +26,7 @@ final class ScheduleEvidenceTest {
   private static ScheduledCluster scheduled(HistoryIds ids, long uploadMillis) {
     var world = new ScheduledCluster(1, null);
     world.cluster.ids = ids;
-    world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, uploadMillis, 1);
+    world.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, uploadMillis, 1, 0, false);
     world.run(2000, () -> world.cluster.put(1));
     idle(world, 1000);
     return world;
@@ -63,7 +62,7 @@ final class ScheduleEvidenceTest {
   @Test
   void another_repository_at_the_target_needs_an_adoption() {
     var _ = world.unmount();
-    RepositoryClaim.first(world.repository, false).take(ModelCluster.ID, world.cluster.identity());
+    OwnerClaims.of(world.repository, false).take(ModelCluster.ID, world.cluster.identity());
     idle(world, 2000);
     assertThat(world.state.error()).contains("not the same as before");
 
@@ -97,8 +96,8 @@ final class ScheduleEvidenceTest {
   }
 
   private static void take(ScheduledCluster of, HistoryIds ids, List<String> backups) {
-    RepositoryClaim.first(of.repository, false)
-        .take(ModelCluster.ID, new SourceIdentity(ids, backups, 0));
+    OwnerClaims.of(of.repository, false)
+        .take(ModelCluster.ID, new SourceIdentity(ids, backups, 0, List.of()));
   }
 
   @Test
@@ -159,7 +158,9 @@ final class ScheduleEvidenceTest {
 
   @Test
   void a_late_index_of_an_old_leader_does_not_hide_a_confirmed_one() {
-    var old = ChainWriter.resume(world.repository, world.state.current(), 1000);
+    var old =
+        ChainWriter.resume(
+            OwnerClaims.of(world.repository, false), world.state.current(), 1000, true);
     world.cluster.put(1);
     idle(world, 1000);
     for (int i = 0; i < 5; i++) {

@@ -15,6 +15,8 @@ import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.crypt.EncryptionKeys;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.SteadyClock;
 import io.concordkv.base.wiring.Completion;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.Simulation;
@@ -35,7 +37,7 @@ final class ScheduledCluster {
   final FaultyListings listings;
   final Repository repository;
   final RepositoryWorker worker;
-  BackupSchedule schedule = new BackupSchedule("test", 3000, 1_000_000, 300, 1);
+  BackupSchedule schedule = new BackupSchedule("test", 3000, 1_000_000, 300, 1, 0, false);
   RestoreProof.@Nullable Prover prover;
   TargetState state = TargetState.NONE;
   private ScheduleRunner runner;
@@ -53,7 +55,14 @@ final class ScheduledCluster {
   }
 
   private ScheduleRunner runner() {
-    return new ScheduleRunner(worker, _ -> cluster, ModelCluster.ID, schedule, state);
+    return new ScheduleRunner(
+        worker, _ -> cluster, ModelCluster.ID, schedule, state, newHost(worker.env()));
+  }
+
+  /// A member that has just started.
+  static ScheduleRunner.Host newHost(Env env) {
+    return new ScheduleRunner.Host(
+        Duration.ZERO, new SteadyClock(env.clock())::retentionMillis, _ -> {}, _ -> {});
   }
 
   /// Lets the new leader acquire the lease. The old one tries to upload for a while longer.

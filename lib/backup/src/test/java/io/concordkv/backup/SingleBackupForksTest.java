@@ -10,7 +10,6 @@ import io.concordkv.backup.job.RepositoryDestination;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.repository.BackupForks;
 import io.concordkv.backup.repository.BackupPruner;
-import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.repository.SingleSaveCheck;
 import io.concordkv.base.Bytes;
@@ -36,7 +35,7 @@ final class SingleBackupForksTest {
 
   private String save(boolean adopts) {
     world.simulation.runFor(Duration.ofMinutes(1));
-    var claim = RepositoryClaim.first(world.repository, adopts);
+    var claim = OwnerClaims.of(world.repository, adopts);
     var upload =
         new BackupUpload(
             world.worker.env(),
@@ -114,7 +113,7 @@ final class SingleBackupForksTest {
 
   private Bytes headerOfAnotherRepository() {
     var other = new ScheduledCluster(2, null);
-    RepositoryClaim.first(other.repository, false).take(ModelCluster.ID, world.cluster.identity());
+    OwnerClaims.of(other.repository, false).take(ModelCluster.ID, world.cluster.identity());
     return requireNonNull(other.store.get("REPOSITORY", 0, 1 << 10));
   }
 

@@ -14,7 +14,6 @@ import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.Bytes;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,7 +26,7 @@ final class SingleSaveCheckTest {
   @BeforeEach
   void start() {
     owner.cluster.ids = new HistoryIds(2, 2, 2, false);
-    owner.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 1);
+    owner.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 1, 0, false);
     owner.run(700, () -> owner.cluster.put(1));
   }
 
@@ -40,13 +39,14 @@ final class SingleSaveCheckTest {
   private String claim(Supplier<List<SingleSaveCheck.Schedule>> schedules, boolean ownerRuns) {
     return claim(
         new SingleSaveCheck(
-            schedules, pause -> owner.run(ownerRuns ? (int) pause.toMillis() : 0, () -> {})));
+            schedules,
+            List::of,
+            pause -> owner.run(ownerRuns ? (int) pause.toMillis() : 0, () -> {})));
   }
 
   private String claim(SingleSaveCheck check) {
     try {
-      RepositoryClaim.first(owner.repository, false)
-          .checkedBy(check)
+      RepositoryClaim.ofSingleBackup(owner.repository, () -> 0, check, false, false)
           .take(ModelCluster.ID, owner.cluster.identity());
       return "";
     } catch (BackupException refused) {
@@ -90,7 +90,7 @@ final class SingleSaveCheckTest {
     assertThat(claimAfter(first)).isEmpty();
 
     // The command of the second backup is killed before its record.
-    assertThat(save(false)).isEmpty();
+    assertThat(save(false, first)).isEmpty();
     assertThat(claimAfter(first)).isEmpty();
     var second = owner.repository.backups().getLast();
     SingleSaveCheck.noteRecorded(owner.repository, second);
@@ -105,14 +105,17 @@ final class SingleSaveCheckTest {
 
   private String claimAfter(String... recorded) {
     return claim(
-        new SingleSaveCheck(() -> schedules(owner.state), _ -> {})
-            .comparing(() -> Optional.of(List.of(recorded))));
+        new SingleSaveCheck(() -> schedules(owner.state), () -> List.of(recorded), _ -> {}));
   }
 
-  private String save(boolean adopts) {
+  private String save(boolean adopts, String... recorded) {
     var claim =
-        RepositoryClaim.first(owner.repository, adopts)
-            .checkedBy(new SingleSaveCheck(() -> schedules(owner.state), _ -> {}));
+        RepositoryClaim.ofSingleBackup(
+            owner.repository,
+            () -> 0,
+            new SingleSaveCheck(() -> schedules(owner.state), () -> List.of(recorded), _ -> {}),
+            adopts,
+            false);
     var upload =
         new BackupUpload(
             owner.worker.env(),

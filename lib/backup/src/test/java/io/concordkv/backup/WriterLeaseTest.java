@@ -37,7 +37,14 @@ final class WriterLeaseTest {
       state = copied;
       cluster.ids = owner.cluster.ids;
       var worker = new RepositoryWorker(env, env.workers(), owner.repository);
-      runner = new ScheduleRunner(worker, _ -> cluster, ModelCluster.ID, schedule, copied);
+      runner =
+          new ScheduleRunner(
+              worker,
+              _ -> cluster,
+              ModelCluster.ID,
+              schedule,
+              copied,
+              ScheduledCluster.newHost(env));
     }
 
     void sweep() {
@@ -56,7 +63,7 @@ final class WriterLeaseTest {
   @BeforeEach
   void start() {
     owner.cluster.ids = new HistoryIds(2, 2, 2, false);
-    owner.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 1);
+    owner.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 1, 0, false);
     owner.run(700, () -> owner.cluster.put(1));
   }
 
@@ -79,12 +86,12 @@ final class WriterLeaseTest {
   @Test
   void a_clone_stays_refused_without_the_owner_and_prunes_nothing() {
     var old = owner.state;
-    owner.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 2);
+    owner.schedule = new BackupSchedule("test", 1_000_000, 1_000_000, 300, 2, 0, false);
     owner.run(2000, () -> {});
     assertThat(owner.repository.backups()).hasSize(2);
     for (int start = 0; start < 2; start++) {
       var clone = new Clone(old);
-      clone.schedule = new BackupSchedule("test", 1000, 0, 300, 1);
+      clone.schedule = new BackupSchedule("test", 1000, 0, 300, 1, 0, false);
       clone.runAlone(5000);
       clone.runner.stop(false);
       old = clone.state;
@@ -142,8 +149,11 @@ final class WriterLeaseTest {
   @Test
   void a_restored_cluster_gets_the_repository_only_after_the_owner_has_stopped() {
     var drill =
-        new SourceIdentity(new HistoryIds(8, 8, 8, false), List.of(owner.state.current()), 0);
-    var claim = RepositoryClaim.first(owner.repository, false).timedBy(env.clock());
+        new SourceIdentity(
+            new HistoryIds(8, 8, 8, false), List.of(owner.state.current()), 0, List.of());
+    var claim =
+        RepositoryClaim.unfenced(
+            owner.repository, () -> env.clock().wall().toEpochMilli(), false, false);
     assertThatThrownBy(() -> claim.take(ModelCluster.ID, drill))
         .hasMessageContaining("still writing");
     owner.simulation.runFor(Duration.ofSeconds(31));

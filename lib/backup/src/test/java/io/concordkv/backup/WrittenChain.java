@@ -3,9 +3,9 @@ package io.concordkv.backup;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.Repository;
-import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.repository.ShardItems;
 import io.concordkv.backup.store.DirectoryStore;
@@ -34,12 +34,13 @@ final class WrittenChain {
   final Repository repository = new Repository(store, null, env::entropy);
   long millis = START_MILLIS;
   ChainWriter writer =
-      ChainWriter.create(RepositoryClaim.first(repository, false), 1, true, List.of(), millis);
+      ChainWriter.create(OwnerClaims.of(repository, false), 1, true, List.of(), millis);
   final String id = writer.id();
   private final TreeMap<Long, Long> cut = new TreeMap<>();
 
   WrittenChain(ClusterCatalog.Keyspace... keyspaces) {
-    writer.catalog(new ClusterCatalog(ModelCluster.ID, 1, 1, List.of(keyspaces)));
+    writer.catalog(
+        new ClusterCatalog(ModelCluster.ID, 1, 1, List.of(keyspaces), SourceIdentity.UNKNOWN));
   }
 
   static ClusterCatalog.Keyspace keyspace(String name, boolean transactional, long... shards) {

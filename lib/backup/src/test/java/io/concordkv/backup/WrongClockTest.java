@@ -31,7 +31,7 @@ final class WrongClockTest {
   }
 
   private void request(long number) {
-    world.schedule = new BackupSchedule("test", DAY, 7 * DAY, 300, number);
+    world.schedule = new BackupSchedule("test", DAY, 7 * DAY, 300, number, 0, false);
     world.run(1500, () -> {});
   }
 
@@ -191,7 +191,7 @@ final class WrongClockTest {
   void the_future_end_of_an_abandoned_backup_hides_no_later_gap() {
     var jumped = new BackupCoverage(1, 2 * DAY, true, List.of());
     var future = new BackupCoverage(2 * DAY, 2 * DAY + 5, true, List.of());
-    var gaps = List.of(new BackupIndex.Gap(20, 30));
+    var gaps = List.of(BackupIndex.Gap.between(20, 30));
     for (long now : List.of(DAY, 3 * DAY)) {
       var running = new BackupCoverage(10, now, true, gaps);
       assertThat(BackupCoverage.gapsInOrder(List.of(jumped, future, running))).isEqualTo(gaps);
@@ -201,7 +201,7 @@ final class WrongClockTest {
   @Test
   void a_future_backup_does_not_end_an_open_gap() {
     var future = new BackupCoverage(900, 910, true, List.of());
-    var running = new BackupCoverage(10, 21, true, List.of(new BackupIndex.Gap(20, 22)));
+    var running = new BackupCoverage(10, 21, true, List.of(BackupIndex.Gap.between(20, 22)));
     assertThat(BackupCoverage.gapsInOrder(List.of(future, running))).isEmpty();
   }
 

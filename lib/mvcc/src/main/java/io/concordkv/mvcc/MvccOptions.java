@@ -38,27 +38,23 @@ public record MvccOptions(
   /// The single rows of fewer keys take less than 15 ms.
   private static final int LONG_DELETION = 5000;
 
-  public static final MvccOptions DEFAULT = new MvccOptions(1, 1, 1000, 1 << 16);
+  public static final MvccOptions DEFAULT =
+      new MvccOptions(
+          1,
+          1,
+          1000,
+          1 << 16,
+          MAX_ANSWER_BYTES,
+          PAGE_KEYS,
+          COPIED_KEYS,
+          HISTORY_BYTES,
+          LONG_DELETION);
 
   public MvccOptions {
     Check.that(pageKeys >= MIN_PAGE_KEYS && pageKeys <= MAX_PAGE_KEYS, "a page has 4 to 1024 keys");
     Check.that(
         copiedKeys >= 0 && historyBytes > 0 && longDeletion > 0,
         "copiedKeys is not negative; historyBytes and longDeletion are positive");
-  }
-
-  /// Uses the largest response limit and the default sizes of pages and steps.
-  public MvccOptions(int keyspace, long shard, int purgeBatch, int recentPairs) {
-    this(
-        keyspace,
-        shard,
-        purgeBatch,
-        recentPairs,
-        MAX_ANSWER_BYTES,
-        PAGE_KEYS,
-        COPIED_KEYS,
-        HISTORY_BYTES,
-        LONG_DELETION);
   }
 
   /// The memory limit for the response to a change: that of a read.
@@ -70,6 +66,19 @@ public record MvccOptions(
     return with(
         recentPairs,
         Math.min(bytes, MAX_ANSWER_BYTES),
+        pageKeys,
+        copiedKeys,
+        historyBytes,
+        longDeletion);
+  }
+
+  public MvccOptions withPurgeBatch(int revisions) {
+    return new MvccOptions(
+        keyspace,
+        shard,
+        revisions,
+        recentPairs,
+        maxAnswerBytes,
         pageKeys,
         copiedKeys,
         historyBytes,

@@ -30,34 +30,6 @@ public record RangeQuery(
         "a page is in key order, and has no filter");
   }
 
-  /// A query without a limit in bytes.
-  public RangeQuery(
-      Span span,
-      long limit,
-      long revision,
-      SortOrder order,
-      SortTarget target,
-      boolean keysOnly,
-      boolean countOnly,
-      long minModRevision,
-      long maxModRevision,
-      long minCreateRevision,
-      long maxCreateRevision) {
-    this(
-        span,
-        limit,
-        revision,
-        order,
-        target,
-        keysOnly,
-        countOnly,
-        minModRevision,
-        maxModRevision,
-        minCreateRevision,
-        maxCreateRevision,
-        0);
-  }
-
   /// In the order of the numbers on the wire.
   public enum SortOrder {
     NONE,
@@ -76,7 +48,7 @@ public record RangeQuery(
 
   /// All pairs in `span` at the newest revision.
   public static RangeQuery of(Span span) {
-    return new RangeQuery(span, 0, 0, SortOrder.NONE, SortTarget.KEY, false, false, 0, 0, 0, 0);
+    return new RangeQuery(span, 0, 0, SortOrder.NONE, SortTarget.KEY, false, false, 0, 0, 0, 0, 0);
   }
 
   /// Whether it has a bound for a revision of the keys.

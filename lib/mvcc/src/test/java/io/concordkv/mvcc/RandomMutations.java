@@ -46,7 +46,8 @@ public final class RandomMutations {
         bound(revision),
         bound(revision),
         bound(revision),
-        bound(revision));
+        bound(revision),
+        0);
   }
 
   /// @param revision the approximate revision of the keyspace

@@ -15,10 +15,6 @@ public sealed interface AttemptResult {
     public Committed {
       revisions = List.copyOf(revisions);
     }
-
-    public Committed() {
-      this(List.of());
-    }
   }
 
   record ShardRevision(long shard, long revision) {}

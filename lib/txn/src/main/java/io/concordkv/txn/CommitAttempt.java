@@ -40,16 +40,6 @@ public record CommitAttempt(
     parts = List.copyOf(parts);
   }
 
-  /// An attempt of an unknown age.
-  public CommitAttempt(
-      TransactionRank rank,
-      Bytes idempotencyKey,
-      boolean resent,
-      boolean waits,
-      List<TransactionPart> parts) {
-    this(rank, idempotencyKey, resent, waits, parts, UNKNOWN_AGE_MILLIS);
-  }
-
   /// The time for which a gateway waits for the result, unless it tells the coordinator another
   /// one. Each vote takes two round trips, and the participants of a waiting attempt vote one after
   /// the other.

@@ -68,11 +68,6 @@ public class ShardTransactions {
   private long nowNanos;
 
   /// @param term the term in which this node leads
-  public ShardTransactions(long shard, long term, TransactionState state) {
-    this(shard, term, state, DeadlockRule.PREVENT);
-  }
-
-  /// @param term the term in which this node leads
   /// @param deadlocks for interactive locks. Commits alone cannot wait for each other
   public ShardTransactions(long shard, long term, TransactionState state, DeadlockRule deadlocks) {
     this.shard = shard;

@@ -275,7 +275,8 @@ final class TransactionCoordinator {
         resolve(id, transaction.attempt.others().stream().map(TransactionPart::shard).toList());
         send(id, nowNanos);
       }
-      case StepResult.CommittedEarlier _ -> abort(id, transaction, new AttemptResult.Committed());
+      case StepResult.CommittedEarlier _ ->
+          abort(id, transaction, new AttemptResult.Committed(List.of()));
       case StepResult.Failed(var condition) -> {
         var failure = transaction.failure;
         long failed = condition < 0 ? 0 : shard;
@@ -299,7 +300,7 @@ final class TransactionCoordinator {
   private AttemptResult committed(Running transaction, long revision) {
     var attempt = transaction.attempt;
     if (attempt.parts().stream().anyMatch(part -> !part.content().success().isEmpty())) {
-      return new AttemptResult.Committed();
+      return new AttemptResult.Committed(List.of());
     }
     transaction.votes.put(shard, revision);
     return new AttemptResult.Committed(

@@ -24,7 +24,13 @@ final class CommitTimeoutTest {
 
   private TransactionId begin() {
     var attempt =
-        new CommitAttempt(rank(1), Bytes.of("key"), false, false, List.of(part(OTHER), part(1)));
+        new CommitAttempt(
+            rank(1),
+            Bytes.of("key"),
+            false,
+            false,
+            List.of(part(OTHER), part(1)),
+            CommitAttempt.UNKNOWN_AGE_MILLIS);
     var id = shard.transactions.begin(attempt, shard.nanos);
     shard.perform();
     return id;
@@ -65,6 +71,6 @@ final class CommitTimeoutTest {
     shard.pass(LATE_MILLIS);
     assertThat(results()).isEmpty();
     shard.apply();
-    assertThat(results()).containsExactly(new AttemptResult.Committed());
+    assertThat(results()).containsExactly(new AttemptResult.Committed(List.of()));
   }
 }

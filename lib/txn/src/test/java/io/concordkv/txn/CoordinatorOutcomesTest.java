@@ -35,7 +35,9 @@ final class CoordinatorOutcomesTest {
       var content = new Operation.GuardedCommit(List.of(), writes, List.of());
       parts.add(new TransactionPart(i == kinds.length() - 1 ? OWN : i + 2, content, "", 0));
     }
-    var attempt = new CommitAttempt(rank(1), Bytes.of("key"), false, false, parts);
+    var attempt =
+        new CommitAttempt(
+            rank(1), Bytes.of("key"), false, false, parts, CommitAttempt.UNKNOWN_AGE_MILLIS);
     var id = shard.transactions.begin(attempt, shard.nanos);
     shard.perform();
     return id;
@@ -125,7 +127,7 @@ final class CoordinatorOutcomesTest {
     begin("w");
     assertThat(shard.transactions.isIdle()).isFalse();
     shard.apply();
-    assertThat(results()).containsExactly(new AttemptResult.Committed());
+    assertThat(results()).containsExactly(new AttemptResult.Committed(List.of()));
     assertThat(shard.transactions.isIdle()).isTrue();
   }
 

@@ -29,7 +29,9 @@ final class LeaderLimitsTest {
     var parts = LongStream.of(shards).mapToObj(LeaderLimitsTest::part).toList();
     var id =
         shard.transactions.begin(
-            new CommitAttempt(rank(1), Bytes.of("key"), false, waits, parts), shard.nanos);
+            new CommitAttempt(
+                rank(1), Bytes.of("key"), false, waits, parts, CommitAttempt.UNKNOWN_AGE_MILLIS),
+            shard.nanos);
     shard.perform();
     return id;
   }
@@ -101,7 +103,7 @@ final class LeaderLimitsTest {
     shard.apply();
 
     assertThat(shard.messages)
-        .contains(new TransactionOutput.Answer(id, new AttemptResult.Committed()));
+        .contains(new TransactionOutput.Answer(id, new AttemptResult.Committed(List.of())));
   }
 
   @Test

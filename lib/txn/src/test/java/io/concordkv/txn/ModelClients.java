@@ -230,7 +230,14 @@ final class ModelClients {
               .toList();
       var parts = shards.stream().map(shard -> commit.part(run, shard)).toList();
       boolean logged = resent && !run.breaks(BrokenRule.UNLOGGED_FAILURE);
-      var attempt = new CommitAttempt(rank, commit.idempotencyKey(), logged, number > 0, parts);
+      var attempt =
+          new CommitAttempt(
+              rank,
+              commit.idempotencyKey(),
+              logged,
+              number > 0,
+              parts,
+              CommitAttempt.UNKNOWN_AGE_MILLIS);
       run.after(resendNanos, () -> again(number, true));
       run.send(() ->
           shards.getLast().addressed().begin(attempt, result -> answered(number, resent, result)));

@@ -46,7 +46,7 @@ final class ModelLeader implements TransactionState {
     this.run = run;
     this.shard = shard;
     this.term = term;
-    transactions = new ShardTransactions(shard.id(), term, this);
+    transactions = new ShardTransactions(shard.id(), term, this, DeadlockRule.PREVENT);
     known.forEach(this::apply);
     lastCommit = run.nanos;
     tail.forEach(entry -> propose(entry, _ -> {}));

@@ -34,7 +34,9 @@ final class ReservationTest {
     var key = Bytes.wrap(new byte[CommitAttempt.UNCLAIMED_KEY_BYTES + 1]);
     var parts = List.of(part(BEFORE), part(AFTER), part(OWN));
     var id =
-        shard.transactions.begin(new CommitAttempt(rank(5), key, false, true, parts), shard.nanos);
+        shard.transactions.begin(
+            new CommitAttempt(rank(5), key, false, true, parts, CommitAttempt.UNKNOWN_AGE_MILLIS),
+            shard.nanos);
     vote(id, BEFORE, new StepResult.Done(1));
     return id;
   }
@@ -89,7 +91,7 @@ final class ReservationTest {
     vote(id, AFTER, new StepResult.Done(1));
     shard.apply();
 
-    assertThat(results()).containsExactly(new AttemptResult.Committed());
+    assertThat(results()).containsExactly(new AttemptResult.Committed(List.of()));
     assertThat(shard.answers).containsEntry(lock, new LockAnswer.Granted());
   }
 

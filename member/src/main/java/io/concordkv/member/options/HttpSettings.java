@@ -17,14 +17,15 @@ final class HttpSettings {
 
   static HttpRules of(ServerSettings settings) {
     return new HttpRules(
-            settings.list(ServerSetting.CORS),
-            settings.list(ServerSetting.HOST_WHITELIST),
-            settings.flag(ServerSetting.ENABLE_GRPC_GATEWAY),
-            settings.flag(ServerSetting.ENABLE_PPROF),
-            extensive(settings),
-            new MemberMetrics(),
-            List.of())
-        .withConsole(console(settings), ownHosts(settings));
+        settings.list(ServerSetting.CORS),
+        settings.list(ServerSetting.HOST_WHITELIST),
+        settings.flag(ServerSetting.ENABLE_GRPC_GATEWAY),
+        settings.flag(ServerSetting.ENABLE_PPROF),
+        extensive(settings),
+        new MemberMetrics(),
+        List.of(),
+        console(settings),
+        ownHosts(settings));
   }
 
   private static boolean console(ServerSettings settings) {

@@ -9,10 +9,6 @@ import io.concordkv.member.config.ConfigException;
 /// @param host the path for a Unix socket
 /// @param port [NetworkUrl#NO_PORT] for a Unix socket
 public record ListenUrl(String scheme, String host, int port) {
-  /// An address without TLS.
-  public ListenUrl(String host, int port) {
-    this("http", host, port);
-  }
 
   static ListenUrl parse(String text, String origin) {
     var scheme = NetworkUrl.schemeOf(text);

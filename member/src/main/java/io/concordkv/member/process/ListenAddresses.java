@@ -43,9 +43,10 @@ final class ListenAddresses {
       addresses.forEach(address ->
           kinds.merge(
               address,
-              new ListenAddress(address, !url.secure(), url.secure()),
+              new ListenAddress(address, !url.secure(), url.secure(), ""),
               (a, b) ->
-                  new ListenAddress(address, a.plain() || b.plain(), a.secure() || b.secure())));
+                  new ListenAddress(
+                      address, a.plain() || b.plain(), a.secure() || b.secure(), "")));
     }
     return List.copyOf(kinds.values());
   }

@@ -25,7 +25,6 @@ final class MeasuredTransport implements Transport {
     this.transport = transport;
     this.clock = clock;
     this.metrics = metrics;
-    metrics.connectedWith(transport::connected);
   }
 
   @Override

@@ -41,7 +41,7 @@ final class PeerDialer implements MemberDialer {
       new PeerProblems(
           System::nanoTime,
           (warning, line) -> LOG.atLevel(warning ? Level.WARN : Level.INFO).log("{}", line));
-  private UnaryOperator<String> pages = _ -> "";
+  private final UnaryOperator<String> pages;
   private @Nullable PeerTransport transport;
   private long self;
   private long cluster;
@@ -50,17 +50,18 @@ final class PeerDialer implements MemberDialer {
   private List<Member> found = List.of();
 
   /// @param expelled called on the loop when the other members have removed this node
+  /// @param pages returns the response to a further path of the peer port, or an empty text
   PeerDialer(
-      RealEnv env, ServerOptions options, PeerCertificates tls, Consumer<Expulsion> expelled) {
+      RealEnv env,
+      ServerOptions options,
+      PeerCertificates tls,
+      Consumer<Expulsion> expelled,
+      UnaryOperator<String> pages) {
+    this.pages = pages;
     this.tls = tls;
     this.env = env;
     this.options = options;
     this.expelled = expelled;
-  }
-
-  /// Serves further paths at the peer port. Call it before the port opens.
-  void serve(UnaryOperator<String> pages) {
-    this.pages = pages;
   }
 
   /// Opens the peer port for its paths alone. It refuses all members.
@@ -69,7 +70,8 @@ final class PeerDialer implements MemberDialer {
     var config = PeerConfig.of(1, 0, 0, "", listen, env.random("wait"), problems::report);
     var opened = PeerTransport.open(env.loop(), config, wire(), env.fileBudget());
     var page = new Roster.Page(0, "[]", this::probe);
-    opened.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page));
+    opened.roster(
+        new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page, new TreeMap<>()));
     return opened;
   }
 

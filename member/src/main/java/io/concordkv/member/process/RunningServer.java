@@ -211,11 +211,10 @@ public final class RunningServer implements AutoCloseable {
                     .withMaxAnswerBytes(env.memory().limitBytes(MemoryUse.ANSWERS)))
             .acceptRequests(limits.requestBytes(), limits.txnOperations())
             .build();
-    var dialer = new PeerDialer(env, options, peerTls, expelled);
+
     var joins = options.start().discovery() instanceof JoinOptions it ? new JoinPort(it) : null;
-    if (joins != null) {
-      dialer.serve(joins::page);
-    }
+    var dialer =
+        new PeerDialer(env, options, peerTls, expelled, joins == null ? _ -> "" : joins::page);
     tookPart = !MemberIdentity.isSettled(env.files());
     if (!tookPart && options.start().discovery() instanceof JoinOptions join) {
       askCluster(env.files(), join, options.advertisePeer(), dialer);
@@ -362,7 +361,8 @@ public final class RunningServer implements AutoCloseable {
     return new RequestLimits(
         size.bytes(),
         wanted.maxTxnOperations(),
-        wanted.quotaBytes() == 0 ? usual.quotaBytes() : wanted.quotaBytes());
+        wanted.quotaBytes() == 0 ? usual.quotaBytes() : wanted.quotaBytes(),
+        Long.MAX_VALUE);
   }
 
   /// Adds the parts that need the machine: resolved addresses, certificates and the size of the

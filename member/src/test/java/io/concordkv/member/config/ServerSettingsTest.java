@@ -44,7 +44,7 @@ final class ServerSettingsTest {
     var options = options();
     assertThat(options.name()).isEqualTo("default");
     assertThat(options.dataDir()).isEqualTo("data");
-    assertThat(options.listenClient()).containsExactly(new ListenUrl("127.0.0.1", 2379));
+    assertThat(options.listenClient()).containsExactly(new ListenUrl("http", "127.0.0.1", 2379));
     assertThat(options.initialCluster())
         .isEqualTo(Map.of("default", List.of("http://127.0.0.1:2380")));
     assertThat(options.node().electionTimeout().toMillis()).isEqualTo(1000);
@@ -245,7 +245,8 @@ final class ServerSettingsTest {
                     "--listen-metrics-urls=http://127.0.0.1:1,http://127.0.0.1:2",
                     "--listen-client-http-urls=http://127.0.0.1:2")
                 .listenHttp())
-        .containsExactly(new ListenUrl("127.0.0.1", 1), new ListenUrl("127.0.0.1", 2));
+        .containsExactly(
+            new ListenUrl("http", "127.0.0.1", 1), new ListenUrl("http", "127.0.0.1", 2));
   }
 
   @Test

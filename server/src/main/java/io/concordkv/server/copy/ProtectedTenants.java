@@ -88,9 +88,8 @@ public record ProtectedTenants(LocalShards local, ClusterJournals journals) {
           }
         };
     var here = isEnforcedHere(tenant);
-    // An older leader cannot be asked, and would serve the caller itself.
-    if (here.orElse(false) || !journals.context().ids().isKnown()) {
-      decide.accept(here.orElse(false));
+    if (here.orElse(false)) {
+      decide.accept(true);
       return;
     }
     journals

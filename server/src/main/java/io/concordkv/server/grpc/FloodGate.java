@@ -26,8 +26,8 @@ final class FloodGate {
       @Nullable String authority,
       @Nullable String keyspace,
       @Nullable String shard) {
-    Target(ServerCall<?, ?> call, Metadata headers) {
-      this(
+    static Target of(ServerCall<?, ?> call, Metadata headers) {
+      return new Target(
           call.getMethodDescriptor().getFullMethodName(),
           call.getAuthority(),
           SelectedKeyspace.keyspace(headers),
@@ -49,7 +49,7 @@ final class FloodGate {
   void observe(ServerCall<?, ?> call, Metadata headers, Status outcome) {
     if (FairAdmission.CONNECTION_BACKLOG.equals(LimitTrailer.of(outcome))
         && !RequestProxy.isPassed(headers)) {
-      closed = new Target(call, headers);
+      closed = Target.of(call, headers);
       reason = outcome;
       openNanos = nanos.getAsLong() + CLOSED_NANOS;
     }
@@ -60,7 +60,7 @@ final class FloodGate {
     if (closed != null && nanos.getAsLong() - openNanos >= 0) {
       closed = null;
     }
-    return closed != null && bytes >= LARGE_BYTES && closed.equals(new Target(call, headers))
+    return closed != null && bytes >= LARGE_BYTES && closed.equals(Target.of(call, headers))
         ? reason
         : null;
   }

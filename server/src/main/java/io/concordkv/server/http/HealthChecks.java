@@ -33,8 +33,8 @@ public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<
 
   /// For a keyspace beside the default one. Its problems are not those of the member, so no metric
   /// counts them.
-  public HealthChecks(KeyspaceHealth health) {
-    this(health, new HealthCounts(), () -> "");
+  public static HealthChecks ofKeyspace(KeyspaceHealth health) {
+    return new HealthChecks(health, new HealthCounts(), () -> "");
   }
 
   void answer(

@@ -15,25 +15,25 @@ public record HttpAnswer(int status, Bytes body, Map<String, String> headers) {
     headers = new LinkedHashMap<>(headers);
   }
 
-  HttpAnswer(int status, String body, Map<String, String> headers) {
-    this(status, Bytes.wrap(body.getBytes(StandardCharsets.UTF_8)), headers);
+  static HttpAnswer of(int status, String body, Map<String, String> headers) {
+    return new HttpAnswer(status, Bytes.wrap(body.getBytes(StandardCharsets.UTF_8)), headers);
   }
 
   static HttpAnswer empty() {
-    return new HttpAnswer(200, "", Map.of());
+    return of(200, "", Map.of());
   }
 
   static HttpAnswer text(String body) {
-    return new HttpAnswer(200, body, Map.of("Content-Type", TEXT));
+    return of(200, body, Map.of("Content-Type", TEXT));
   }
 
   static HttpAnswer json(String body) {
-    return new HttpAnswer(200, body, Map.of("Content-Type", "application/json"));
+    return of(200, body, Map.of("Content-Type", "application/json"));
   }
 
   /// An error response in the format of Go's `http.Error`: the text and a line feed.
   public static HttpAnswer error(int status, String text) {
-    return new HttpAnswer(status, text + "\n", Map.of("Content-Type", TEXT));
+    return of(status, text + "\n", Map.of("Content-Type", TEXT));
   }
 
   /// An error response whose text is its status.

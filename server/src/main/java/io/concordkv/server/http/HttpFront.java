@@ -177,7 +177,7 @@ public final class HttpFront {
     Map<String, String> headers = new TreeMap<>();
     headers.put("Location", location);
     if (!method.equals("GET") && !method.equals("HEAD")) {
-      return new HttpAnswer(307, "", headers);
+      return HttpAnswer.of(307, "", headers);
     }
     headers.put("Content-Type", "text/html; charset=utf-8");
     var link =
@@ -187,7 +187,7 @@ public final class HttpFront {
             .replace(">", "&gt;")
             .replace("\"", "&#34;")
             .replace("'", "&#39;");
-    return new HttpAnswer(307, "<a href=\"" + link + "\">Temporary Redirect</a>.\n\n", headers);
+    return HttpAnswer.of(307, "<a href=\"" + link + "\">Temporary Redirect</a>.\n\n", headers);
   }
 
   private static String unknownHost(String host) {

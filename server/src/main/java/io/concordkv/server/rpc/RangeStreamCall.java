@@ -210,6 +210,7 @@ final class RangeStreamCall extends LongCall<RangeRequest, RangeStreamResponse>
         0,
         0,
         0,
+        0,
         0);
   }
 

@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -77,7 +78,12 @@ final class SignedTokensIT {
   void a_token_ends_with_its_keyspace(@TempDir Path data, @TempDir Path keys) throws IOException {
     var secret = Files.writeString(keys.resolve("secret"), "s".repeat(32)).toString();
     var auth =
-        new AuthOptions(4, TTL, new JwtTokens("HS256", secret, "", TTL, InstantSource.system()));
+        new AuthOptions(
+            4,
+            TTL,
+            new JwtTokens("HS256", secret, "", TTL, InstantSource.system()),
+            Map.of(),
+            false);
     try (var server = LiveServer.open(data, NodeConfig.DEFAULT, config -> config.auth(auth))) {
       var channel =
           NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();

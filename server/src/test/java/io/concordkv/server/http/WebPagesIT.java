@@ -3,6 +3,7 @@ package io.concordkv.server.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.edge.metrics.MemberMetrics;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.HttpRules;
 import io.concordkv.server.LiveServer;
@@ -27,7 +28,17 @@ final class WebPagesIT {
 
   @BeforeAll
   static void open(@TempDir Path directory) {
-    var rules = HttpRules.DEFAULT.withConsole(true, Set.of("own.example"));
+    var rules =
+        new HttpRules(
+            List.of(),
+            List.of(),
+            true,
+            false,
+            false,
+            new MemberMetrics(),
+            List.of(),
+            true,
+            Set.of("own.example"));
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules));
   }
 

@@ -18,6 +18,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -148,7 +150,9 @@ final class RecordedEtcdIT {
                 Long.parseLong(
                     scenario.flag(
                         "--auth-token-ttl", String.valueOf(auth.sessionTtl().toSeconds())))),
-            null);
+            null,
+            Map.of(),
+            false);
     var http =
         new HttpRules(
             List.of(scenario.flag("--cors", "*")),
@@ -157,7 +161,9 @@ final class RecordedEtcdIT {
             false,
             false,
             new MemberMetrics(),
-            List.of());
+            List.of(),
+            false,
+            Set.of());
     return config
         .auth(logins)
         .httpRules(http)
@@ -168,7 +174,8 @@ final class RecordedEtcdIT {
                 Integer.parseInt(
                     scenario.flag("--max-txn-ops", String.valueOf(limits.txnOperations()))),
                 Long.parseLong(
-                    scenario.flag("--quota-backend-bytes", String.valueOf(limits.quotaBytes())))));
+                    scenario.flag("--quota-backend-bytes", String.valueOf(limits.quotaBytes()))),
+                Long.MAX_VALUE));
   }
 
   private static NodeConfig node(Scenario scenario) {
@@ -203,9 +210,7 @@ final class RecordedEtcdIT {
     var interval = scenario.flag("--watch-progress-notify-interval", "");
     return interval.isEmpty()
         ? options
-        : new WatchOptions(
-            Duration.parse("PT" + Double.parseDouble(interval.replace("ms", "")) / 1000 + "S"),
-            options.maxResponseBytes(),
-            options.catchUpRevisions());
+        : options.withProgressInterval(
+            Duration.parse("PT" + Double.parseDouble(interval.replace("ms", "")) / 1000 + "S"));
   }
 }

@@ -16,6 +16,7 @@ import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -79,7 +80,7 @@ final class RecordedKeyspacesIT {
     var scenarios = chosen();
     assertThat(scenarios).isNotEmpty();
     var failures = new ArrayList<String>();
-    var logins = new AuthOptions(4, AuthOptions.DEFAULT.sessionTtl(), null);
+    var logins = new AuthOptions(4, AuthOptions.DEFAULT.sessionTtl(), null, Map.of(), false);
     try (var server =
             LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.auth(logins));
         var players = Executors.newFixedThreadPool(AT_ONCE)) {

@@ -28,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -55,7 +56,16 @@ final class HttpVersionsIT {
     var listen = List.of(ListenAddress.secure(any));
     var origins = List.of("https://Console.example:443/");
     var rules =
-        new HttpRules(origins, List.of(), true, false, false, new MemberMetrics(), List.of());
+        new HttpRules(
+            origins,
+            List.of(),
+            true,
+            false,
+            false,
+            new MemberMetrics(),
+            List.of(),
+            false,
+            Set.of());
     server =
         LiveServer.open(
             directory.resolve("data"),

@@ -19,12 +19,7 @@ public record AuthOptions(
     Map<String, ExternalLogins> external,
     boolean required) {
   public static final AuthOptions DEFAULT =
-      new AuthOptions(PasswordHasher.DEFAULT_COST, UserSessions.DEFAULT_TTL, null);
-
-  /// Options for local users only.
-  public AuthOptions(int bcryptCost, Duration sessionTtl, @Nullable JwtTokens jwt) {
-    this(bcryptCost, sessionTtl, jwt, Map.of(), false);
-  }
+      new AuthOptions(PasswordHasher.DEFAULT_COST, UserSessions.DEFAULT_TTL, null, Map.of(), false);
 
   /// The options for the users of a keyspace beside the default one.
   public AuthOptions ofKeyspace(TokenKeyspace keyspace) {

@@ -5,9 +5,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// The clients of a member, in all keyspaces.
 public record OpenClients(ClientConnections connections, OpenWatches watches) {
-  public OpenClients() {
-    this(new ClientConnections(), new OpenWatches());
-  }
 
   /// The numbers begin at random, so that an id from before a restart hardly names another client.
   static AtomicLong numbers() {

@@ -23,8 +23,8 @@ public final class CandidateRegistry {
   private static final int MAX_WINNERS = 64;
 
   private record Winner(long lease, int keyHash, long created) {
-    Winner(KeyValue pair) {
-      this(pair.getLease(), pair.getKey().hashCode(), pair.getCreateRevision());
+    static Winner of(KeyValue pair) {
+      return new Winner(pair.getLease(), pair.getKey().hashCode(), pair.getCreateRevision());
     }
   }
 
@@ -42,14 +42,14 @@ public final class CandidateRegistry {
   }
 
   synchronized void won(KeyValue pair) {
-    if (winners.add(new Winner(pair)) && winners.size() > MAX_WINNERS) {
+    if (winners.add(Winner.of(pair)) && winners.size() > MAX_WINNERS) {
       winners.removeFirst();
     }
   }
 
   /// Whether a recent call has won with this key. No removal can then delete it, on any member.
   synchronized boolean hasWon(KeyValue pair) {
-    return winners.contains(new Winner(pair));
+    return winners.contains(Winner.of(pair));
   }
 
   /// Runs `removal` once, and then repeats it in the background until it succeeds.

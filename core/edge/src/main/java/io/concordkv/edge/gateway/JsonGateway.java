@@ -13,7 +13,6 @@ import io.concordkv.edge.spec.MethodSpec;
 import io.concordkv.edge.wire.ErrorStatuses;
 import io.concordkv.edge.wire.NetworkLimits;
 import io.grpc.Context;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
@@ -63,14 +62,7 @@ public final class JsonGateway {
   private final BiConsumer<Duration, Runnable> timer;
 
   /// Counts the calls for the metrics.
-  private volatile ServerStreamTracer.Factory counts = new Uncounted();
-
-  private static final class Uncounted extends ServerStreamTracer.Factory {
-    @Override
-    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-      return new ServerStreamTracer() {};
-    }
-  }
+  private final ServerStreamTracer.Factory counts;
 
   /// @param messageBytes limit of a message of the methods
   /// @param memory has the bodies of open requests
@@ -79,7 +71,9 @@ public final class JsonGateway {
       LocalMethods methods,
       int messageBytes,
       MemoryAccount memory,
-      BiConsumer<Duration, Runnable> timer) {
+      BiConsumer<Duration, Runnable> timer,
+      ServerStreamTracer.Factory counts) {
+    this.counts = counts;
     this.memory = memory;
     this.methods = methods;
     this.bodyLimitBytes = Math.max(NetworkLimits.HTTP_BODY_BYTES, BODY_FACTOR * messageBytes);
@@ -107,11 +101,6 @@ public final class JsonGateway {
   /// The memory for the requests to its keyspace.
   public MemoryAccount memory() {
     return memory;
-  }
-
-  /// Counts further calls with `counts`.
-  public void countWith(ServerStreamTracer.Factory counts) {
-    this.counts = counts;
   }
 
   /// Whether `path` leads to a method that etcd does not have.

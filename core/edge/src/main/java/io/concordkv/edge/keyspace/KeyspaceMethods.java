@@ -1,7 +1,7 @@
 package io.concordkv.edge.keyspace;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.ErrorCode;
+import io.concordkv.base.wiring.LateBound;
 import io.concordkv.edge.local.LocalMethods;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.cluster.ShardDescriptor;
@@ -29,26 +29,25 @@ public final class KeyspaceMethods {
   }
 
   /// The services of the keyspaces use this object, so they are created later.
-  private volatile Search search =
-      (_, _, refused) -> refused.accept(new ConcordException(ErrorCode.NO_REPLICA_HERE));
+  private final LateBound<Search> search = new LateBound<>("the source of the keyspaces' methods");
 
-  /// Sets the source of the methods. Call it before the first call arrives.
+  /// Sets the source of the methods. Call it before the ports open.
   public void searchWith(Search other) {
-    search = other;
+    search.set(other);
   }
 
   /// As [Search#find].
   public void find(String name, Consumer<LocalMethods> found, Consumer<ConcordException> refused) {
-    search.find(name, found, refused);
+    search.get().find(name, found, refused);
   }
 
   /// As [Search#usersOf].
   public String usersOf(String name) {
-    return search.usersOf(name);
+    return search.get().usersOf(name);
   }
 
   /// As [Search#successors].
   public List<ShardDescriptor> successors(long shard, Span span) {
-    return search.successors(shard, span);
+    return search.get().successors(shard, span);
   }
 }

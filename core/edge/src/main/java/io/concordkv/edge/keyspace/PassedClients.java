@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The member that passes a call on signs both, together with the method and the keyspace. With a
 /// valid signature, they replace those of the connection. Without one, the connection counts, but
-/// its certificate proves no user: it may be that of a member of an older release.
+/// its certificate proves no user: it may be that of a member whose signature this one cannot check
+/// yet.
 public final class PassedClients implements ServerInterceptor {
   private static final Metadata.Key<byte[]> HEADER =
       Metadata.Key.of("concord-client-bin", Metadata.BINARY_BYTE_MARSHALLER);
@@ -109,7 +110,6 @@ public final class PassedClients implements ServerInterceptor {
         sent == null ? "" : ClientConnection.shortened(new String(sent, StandardCharsets.UTF_8));
     var attributes =
         new PassedClient(fields.text(), agent, member).replace(call.getAttributes(), fields.text());
-    // Older releases neither send nor read the last field.
-    return fields.remaining() > 0 && fields.u8() == 1 ? AdmittedCalls.mark(attributes) : attributes;
+    return fields.u8() == 1 ? AdmittedCalls.mark(attributes) : attributes;
   }
 }

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongPredicate;
 
 /// Measurements below the API: of the disk and of the connections to other members.
 public final class MemberMetrics {
@@ -25,9 +24,6 @@ public final class MemberMetrics {
   private final LongAdder logBytes = new LongAdder();
   private final LongAdder lateHeartbeats = new LongAdder();
   private final NodeMeasures measures = new NodeMeasures();
-
-  /// Tells whether a member is connected.
-  private volatile LongPredicate connected = _ -> false;
 
   // Only the loop of the node uses these fields.
   private long ticks;
@@ -51,11 +47,6 @@ public final class MemberMetrics {
   void logWritten(long bytes, long nanos) {
     logBytes.add(bytes);
     logWrites.add(nanos);
-  }
-
-  /// Sets the test whether there is a connection to a member. Any thread calls it.
-  public void connectedWith(LongPredicate connected) {
-    this.connected = connected;
   }
 
   /// This leader sends a heartbeat. A late tick counts once for each member. Call it on the loop.
@@ -142,7 +133,7 @@ public final class MemberMetrics {
   }
 
   /// @param members all members of the cluster, also `self`
-  void collect(MetricSamples out, long self, List<Long> members) {
+  void collect(MetricSamples out, long self, List<Long> members, List<Long> connected) {
     measures.collect(out);
     var disk = "etcd_disk_";
     out.histogram(disk + "wal_write_duration_seconds", "Duration of writes to the log.", logWrites);
@@ -161,7 +152,7 @@ public final class MemberMetrics {
         out.flag(
             "etcd_network_active_peers",
             "Whether a member is connected.",
-            connected.test(member),
+            connected.contains(member),
             pair);
         long disconnects = peer(member).disconnects.sum();
         out.counter(

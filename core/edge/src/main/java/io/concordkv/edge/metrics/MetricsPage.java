@@ -120,6 +120,7 @@ public final class MetricsPage {
     AdmissionMetrics.collect(node.admission(), node.shards().map(), out);
     var replicas = new KeyspaceMetrics(node.shards());
     var members = node.defaultShard().stateMachine().members().stream().map(Member::id).toList();
+    var connected = members.stream().filter(node::isConnected).toList();
     long quotaBytes = node.defaultShard().quotaBytes();
     return () -> {
       long freeBytes = usableBytes();
@@ -131,7 +132,7 @@ public final class MetricsPage {
           "Storage quota. Without one, the size at which the disk is full.",
           quotaBytes > 0 ? quotaBytes : status.databaseBytes() + freeBytes);
       replicas.collect(out, name -> isLeaderless(name, status));
-      member.collect(out, node.id(), members);
+      member.collect(out, node.id(), members, connected);
       ProcessMetrics.collect(out);
       sources.forEach(source -> source.collect(out));
       if (!withKeyspaces) {

@@ -36,8 +36,7 @@ import java.util.stream.Stream;
 /// 3. The second call also checks the earlier reads of the client.
 ///
 /// Step 2 also notices an outdated result of step 1. So the first step reads single keys from the
-/// nearest replica, which saves a quorum round. Missing keys and ranges need the newest state in
-/// both steps: members of older releases do not report deleted keys.
+/// nearest replica, which saves a quorum round. Ranges need the newest state in both steps.
 ///
 /// Other clients may change a large range all the time. So after two failures, the read locks all
 /// ranges for a moment ([StoreGateway#pointInTime]), and reads the revisions of that moment. If the
@@ -49,7 +48,7 @@ public final class PointRead {
   /// Maximum number of times that the read starts.
   private static final int MAX_ROUNDS = 5;
 
-  /// Estimated memory of the requests, responds and versions for one range in one shard.
+  /// Estimated memory of the requests, responses and versions for one range in one shard.
   private static final int QUERY_BYTES = 512;
 
   private static final Status ALWAYS_CHANGED =
@@ -84,9 +83,6 @@ public final class PointRead {
 
   /// The number of starts with the newest state.
   private int round;
-
-  /// Whether the current results can come from an older state.
-  private boolean older;
 
   /// Whether this is the first attempt.
   private boolean first = true;
@@ -207,7 +203,8 @@ public final class PointRead {
             .toList();
     var queries = queries();
     readings.forEach(reading -> reading.ask(queries));
-    older = first && queries.calls() > 1 && readings.stream().allMatch(RangeReading::isSingle);
+    boolean older =
+        first && queries.calls() > 1 && readings.stream().allMatch(RangeReading::isSingle);
     first = false;
     if (older) {
       queries.acceptOlderState();
@@ -230,9 +227,7 @@ public final class PointRead {
       reading.receive(answers.subList(from, to), next);
       from = to;
     }
-    if (older && readings.stream().anyMatch(RangeReading::isEmpty)) {
-      read();
-    } else if (next.isEmpty()) {
+    if (next.isEmpty()) {
       check();
     } else {
       send(next);

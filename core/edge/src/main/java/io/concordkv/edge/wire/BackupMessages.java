@@ -92,7 +92,7 @@ public final class BackupMessages {
   /// The long gaps of a schedule that have ended within the last day.
   public static List<BackupIndex.Gap> recentGaps(BackupTargetStatus schedule, long nowMillis) {
     return schedule.getGapsList().stream()
-        .map(gap -> new BackupIndex.Gap(gap.getFromMillis(), gap.getToMillis()))
+        .map(gap -> BackupIndex.Gap.between(gap.getFromMillis(), gap.getToMillis()))
         .filter(gap -> gap.isLong() && nowMillis - gap.toMillis() < Duration.ofDays(1).toMillis())
         .toList();
   }

@@ -38,7 +38,8 @@ public final class KvRequests {
         request.getMinModRevision(),
         request.getMaxModRevision(),
         request.getMinCreateRevision(),
-        request.getMaxCreateRevision());
+        request.getMaxCreateRevision(),
+        0);
   }
 
   public static Operation.Put put(PutRequest request) {

@@ -11,7 +11,8 @@ import io.concordkv.base.budget.MemoryBudget;
 /// @param quotaBytes storage quota that `Status` reports
 /// @param keyBytes maximum stored size of a key
 public record RequestLimits(int requestBytes, int txnOperations, long quotaBytes, long keyBytes) {
-  public static final RequestLimits DEFAULT = new RequestLimits(1_572_864, 128, 2L << 30);
+  public static final RequestLimits DEFAULT =
+      new RequestLimits(1_572_864, 128, 2L << 30, Long.MAX_VALUE);
 
   /// Allowance of etcd for a message beyond the largest command.
   private static final int RECEIVE_OVERHEAD_BYTES = 512 * 1024;
@@ -23,11 +24,6 @@ public record RequestLimits(int requestBytes, int txnOperations, long quotaBytes
   /// Keys of the largest size that fit into the memory. A flush and a compaction hold over 100 at
   /// once.
   private static final int KEYS_IN_MEMORY = 512;
-
-  /// Without a limit for keys; see [#within].
-  public RequestLimits(int requestBytes, int txnOperations, long quotaBytes) {
-    this(requestBytes, txnOperations, quotaBytes, Long.MAX_VALUE);
-  }
 
   public RequestLimits {
     Check.that(

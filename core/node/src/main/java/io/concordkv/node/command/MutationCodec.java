@@ -167,7 +167,8 @@ final class MutationCodec {
         in.varint(),
         in.varint(),
         in.varint(),
-        in.varint());
+        in.varint(),
+        0);
   }
 
   private static void writeSpan(ByteWriter out, Span span) {

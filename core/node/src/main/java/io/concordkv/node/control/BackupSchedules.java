@@ -205,8 +205,8 @@ public final class BackupSchedules implements NodeComponent {
     var identity = shards.cluster().tables().identity();
     target.run(
         () -> {
-          RepositoryClaim.first(target.repository(), true)
-              .byEmptyCluster(true)
+          RepositoryClaim.unfenced(
+                  target.repository(), () -> env.clock().wall().toEpochMilli(), true, true)
               .check(cluster, identity);
           return true;
         },
@@ -234,8 +234,8 @@ public final class BackupSchedules implements NodeComponent {
     target.run(
         () -> {
           try {
-            RepositoryClaim.first(target.repository(), false)
-                .timedBy(env.clock())
+            RepositoryClaim.unfenced(
+                    target.repository(), () -> env.clock().wall().toEpochMilli(), false, false)
                 .check(cluster, identity);
             return "";
           } catch (BackupException failed) {
@@ -306,20 +306,18 @@ public final class BackupSchedules implements NodeComponent {
               + "=URL");
     }
     var uptime = Duration.ofNanos(env.clock().nanos() - startedNanos);
+    var host =
+        new ScheduleRunner.Host(
+            uptime,
+            retentionMillis,
+            cause -> events.remember(schedule.name(), cause),
+            id ->
+                notes.accept(
+                    "the backup schedule " + schedule.name() + " has pruned the backup " + id));
     return runners
         .computeIfAbsent(
             schedule.name(),
-            _ ->
-                new ScheduleRunner(target, readers, cluster, schedule, state, uptime)
-                    .observingGaps(cause -> events.remember(schedule.name(), cause))
-                    .pruningBy(
-                        retentionMillis,
-                        id ->
-                            notes.accept(
-                                "the backup schedule "
-                                    + schedule.name()
-                                    + " has pruned the backup "
-                                    + id)))
+            _ -> new ScheduleRunner(target, readers, cluster, schedule, state, host))
         .sweep(schedule, shards.cluster().tables().identity(), prover, state);
   }
 

@@ -2,6 +2,7 @@ package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -231,7 +232,11 @@ public final class SourceCalls {
     }
     var feature = tables.contentFeature().max(least);
     return new ClusterCatalog(
-        context.clusterId(), map.version(), feature.level(), encodedKeyspaces);
+        context.clusterId(),
+        map.version(),
+        feature.level(),
+        encodedKeyspaces,
+        SourceIdentity.UNKNOWN);
   }
 
   private Runnable positions(ByteReader in, Completion<Bytes> reply) {

@@ -146,7 +146,7 @@ final class RepeatedAnswer {
 
   private static RangeQuery count(Span span) {
     var order = RangeQuery.SortOrder.NONE;
-    return new RangeQuery(span, 0, 0, order, RangeQuery.SortTarget.KEY, true, true, 0, 0, 0, 0);
+    return new RangeQuery(span, 0, 0, order, RangeQuery.SortTarget.KEY, true, true, 0, 0, 0, 0, 0);
   }
 
   /// @param read the results of the [#reads]

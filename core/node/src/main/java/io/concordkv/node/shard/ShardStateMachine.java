@@ -126,8 +126,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
             split::pausesStep,
             node.barriers());
     transactions.load(engine.view()).get().run();
-    watches = new WatchHub(store, env, watch, listener::damaged);
-    watches.endWhile(this::watchEndReason);
+    watches = new WatchHub(store, env, watch, listener::damaged, this::watchEndReason);
     lessor = new Lessor(env.clock());
     data.set(new ShardData(store, transactions, journal, this::resume));
     store.keepRows(split.isRunning());

@@ -114,7 +114,8 @@ public final class ShardTables {
     return new SourceIdentity(
         histories.ids(),
         List.of(histories.origin(), schedules.state("").current()),
-        created - shardMap().keyspaces().size());
+        created - shardMap().keyspaces().size(),
+        List.of());
   }
 
   public ShadowTable shadow() {

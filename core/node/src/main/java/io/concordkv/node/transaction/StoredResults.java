@@ -5,6 +5,7 @@ import io.concordkv.mvcc.Addition;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.CommitAttempt;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The results of an attempt that its coordinator takes from the stored idempotency keys.
@@ -27,7 +28,7 @@ record StoredResults(StoredTransactions state, CommitAttempt attempt) {
     if (committed != null && state.isReused(attempt.idempotencyKey())) {
       return new AttemptResult.Refused(ErrorCode.IDEMPOTENCY_KEY_REUSED);
     } else if (committed != null) {
-      return committed ? new AttemptResult.Committed() : new AttemptResult.Failed(0, -1);
+      return committed ? new AttemptResult.Committed(List.of()) : new AttemptResult.Failed(0, -1);
     } else if (state.appliedTerm() != term) {
       // Any number of earlier entries may still come.
       return new AttemptResult.Interrupted();

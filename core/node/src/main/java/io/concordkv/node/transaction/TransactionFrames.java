@@ -281,7 +281,7 @@ final class TransactionFrames {
   private static AttemptResult readAttemptResult(ByteReader in) {
     int kind = in.u8();
     return switch (kind) {
-      case 0 -> new AttemptResult.Committed();
+      case 0 -> new AttemptResult.Committed(List.of());
       case 1 -> new AttemptResult.Failed(in.u64(), in.u32());
       case 2 -> new AttemptResult.Refused(code(in.text()));
       case 3 -> new AttemptResult.Again();

@@ -57,7 +57,8 @@ class EnvelopeCodecTest {
                 1,
                 2,
                 3,
-                Long.MAX_VALUE));
+                Long.MAX_VALUE,
+                0));
     var compare = new Compare(KEYS, Compare.Target.LEASE, Compare.Result.ANY, -3, Bytes.of("x"));
     var inner = new Operation.GuardedCommit(List.of(), List.of(range), List.of());
     var commit =

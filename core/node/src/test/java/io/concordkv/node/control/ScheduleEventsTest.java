@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 final class ScheduleEventsTest {
   @Test
   void a_gap_that_reappears_is_logged_once_for_each_schedule() {
-    var evidence = new TargetEvidence(0, 0, List.of(new BackupIndex.Gap(1, 2)), RestoreProof.NONE);
+    var evidence =
+        new TargetEvidence(0, 0, List.of(BackupIndex.Gap.between(1, 2)), RestoreProof.NONE);
     var state = new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of(), evidence);
     var events = new ScheduleEvents();
     var lines = new ArrayList<String>();
@@ -26,7 +27,7 @@ final class ScheduleEventsTest {
 
   @Test
   void a_gap_is_logged_with_only_its_own_causes() {
-    var gaps = List.of(new BackupIndex.Gap(10, 20), new BackupIndex.Gap(30, 40));
+    var gaps = List.of(BackupIndex.Gap.between(10, 20), BackupIndex.Gap.between(30, 40));
     var evidence = new TargetEvidence(0, 0, gaps, RestoreProof.NONE);
     var state = new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of(), evidence);
     var events = new ScheduleEvents();

@@ -7,6 +7,7 @@ import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -203,7 +204,9 @@ final class ClusterSinkProperty {
               created++;
               source.put(created, keyspace(created, Bytes.EMPTY));
             }
-            var catalog = new ClusterCatalog(1, step, 1, List.copyOf(source.values()));
+            var catalog =
+                new ClusterCatalog(
+                    1, step, 1, List.copyOf(source.values()), SourceIdentity.UNKNOWN);
             cases.cover(
                 "three calls for a catalog",
                 target.<Boolean>await(reply -> destination.catalog(catalog, reply)) > 2);

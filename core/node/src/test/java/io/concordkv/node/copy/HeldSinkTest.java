@@ -3,6 +3,7 @@ package io.concordkv.node.copy;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.TestNodes;
@@ -40,7 +41,7 @@ final class HeldSinkTest {
   }
 
   private static void adopt(CopyContext context, ClusterFeature needed) {
-    var catalog = new ClusterCatalog(1, 1, needed.level(), List.of());
+    var catalog = new ClusterCatalog(1, 1, needed.level(), List.of(), SourceIdentity.UNKNOWN);
     new CopiedKeyspaces(context).adopt(new ShardMapDraft(context.map()), catalog, List.of());
   }
 }

@@ -13,7 +13,12 @@ import org.junit.jupiter.api.Test;
 final class PurgeReplayTest {
   @Test
   void a_start_after_a_kill_searches_each_purge_step_once() {
-    var nodes = TestNodes.found(1, NodeConfig.builder().mvcc(new MvccOptions(1, 1, 5, 16)).build());
+    var nodes =
+        TestNodes.found(
+            1,
+            NodeConfig.builder()
+                .mvcc(MvccOptions.DEFAULT.withPurgeBatch(5).withRecentPairs(16))
+                .build());
     for (int i = 0; i < 100; i++) {
       nodes.put(nodes.leader(), "k");
     }

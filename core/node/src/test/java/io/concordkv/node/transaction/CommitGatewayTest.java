@@ -106,8 +106,8 @@ final class CommitGatewayTest implements CommitGateway.Coordinators {
     assertThat(attempts.getLast().resent()).isEqualTo(cause.mayCommit);
 
     gateway.ended(first, new AttemptResult.Refused(ErrorCode.NO_SPACE));
-    gateway.ended(number, new AttemptResult.Committed());
-    gateway.ended(number, new AttemptResult.Committed());
+    gateway.ended(number, new AttemptResult.Committed(List.of()));
+    gateway.ended(number, new AttemptResult.Committed(List.of()));
 
     assertThat(world.results)
         .containsExactly(

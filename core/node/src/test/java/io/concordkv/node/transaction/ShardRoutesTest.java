@@ -85,7 +85,9 @@ final class ShardRoutesTest {
         new TransactionPart(
             world.shard("a"), new Operation.GuardedCommit(List.of(), List.of(), List.of()), "", 0);
     var lock = new LockMessage.Request(new InteractiveLock(SENDER, 5, rank, false, 100, part));
-    var attempt = new CommitAttempt(rank, Bytes.EMPTY, false, false, List.of(part));
+    var attempt =
+        new CommitAttempt(
+            rank, Bytes.EMPTY, false, false, List.of(part), CommitAttempt.UNKNOWN_AGE_MILLIS);
 
     routes.forward(part.shard(), new Envelope(SENDER, true, new TransactionFrames.OfLocks(lock)));
     routes.forward(

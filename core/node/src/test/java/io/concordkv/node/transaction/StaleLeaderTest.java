@@ -78,7 +78,7 @@ final class StaleLeaderTest {
         new CommitRequest.Part(
             write.keyspace(), write.user(), List.of(outdated), List.of(), write.writes()));
 
-    assertThat(expired(key(1, 5), term)).isEqualTo(new AttemptResult.Committed());
+    assertThat(expired(key(1, 5), term)).isEqualTo(new AttemptResult.Committed(List.of()));
     assertThat(expired(key(1, 6), term))
         .isEqualTo(new AttemptResult.Refused(ErrorCode.IDEMPOTENCY_KEY_REUSED));
     assertThat(expired(key(2, 5), term)).isEqualTo(new AttemptResult.Failed(0, -1));

@@ -41,7 +41,7 @@ final class TransactionFramesTest {
 
   private static final List<AttemptResult> ATTEMPTS =
       List.of(
-          new AttemptResult.Committed(),
+          new AttemptResult.Committed(List.of()),
           new AttemptResult.Failed(4, -1),
           new AttemptResult.Refused(CODE),
           new AttemptResult.Again(),

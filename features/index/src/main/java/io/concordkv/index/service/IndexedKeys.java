@@ -67,6 +67,7 @@ record IndexedKeys(NodeLoop loop, int keyspace, HostedShard replica, Span span) 
         0,
         0,
         0,
+        0,
         0);
   }
 

@@ -14,7 +14,6 @@ import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.ShardDescription;
-import io.concordkv.proto.v1.SilentMember;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -133,12 +132,6 @@ final class MemberChecks {
             names
                 .computeIfAbsent(member.getReport().getVersion(), _ -> new ArrayList<>())
                 .add(name(member)));
-    facts.description().getSilentList().stream()
-        .filter(silent -> silent.getReason() == SilentMember.Reason.OLDER_RELEASE)
-        .forEach(silent ->
-            names
-                .computeIfAbsent("an older release", _ -> new ArrayList<>())
-                .add(silent.getName()));
     if (names.size() <= 1) {
       return Stream.empty();
     }

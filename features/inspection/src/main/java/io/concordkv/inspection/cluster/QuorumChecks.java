@@ -175,11 +175,9 @@ final class QuorumChecks {
                 .setCommand("concord member remove %x".formatted(member.getId())));
   }
 
-  /// A member of an older release is a finding of [MemberChecks#mixedVersions].
   static Stream<Finding.Builder> memberSilent(ClusterFacts facts) {
     return facts.description().getSilentList().stream()
         .filter(silent -> facts.runs(silent.getId()))
-        .filter(silent -> silent.getReason() != SilentMember.Reason.OLDER_RELEASE)
         .map(silent -> {
           boolean late = silent.getReason() == SilentMember.Reason.TIMEOUT;
           return finding(

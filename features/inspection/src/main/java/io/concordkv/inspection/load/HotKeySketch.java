@@ -27,8 +27,8 @@ final class HotKeySketch {
 
   private record Window(
       long startNanos, HotSpotTable keys, HotSpotTable prefixes, HotSpotTable shards) {
-    Window(long startNanos) {
-      this(startNanos, new HotSpotTable(), new HotSpotTable(), new HotSpotTable());
+    static Window startingAt(long startNanos) {
+      return new Window(startNanos, new HotSpotTable(), new HotSpotTable(), new HotSpotTable());
     }
   }
 
@@ -38,8 +38,8 @@ final class HotKeySketch {
   private volatile int weight = 1;
 
   HotKeySketch(long nanos) {
-    last = new Window(nanos);
-    present = new Window(nanos);
+    last = Window.startingAt(nanos);
+    present = Window.startingAt(nanos);
   }
 
   /// Decides whether to count a call. Returns its weight, or 0.
@@ -74,8 +74,8 @@ final class HotKeySketch {
     if (age >= WINDOW_NANOS) {
       boolean adjacent = age < 2 * WINDOW_NANOS;
       long start = nanos - age % WINDOW_NANOS;
-      last = adjacent ? present : new Window(start - WINDOW_NANOS);
-      present = new Window(start);
+      last = adjacent ? present : Window.startingAt(start - WINDOW_NANOS);
+      present = Window.startingAt(start);
       weight = Math.max(1, counted < KEYS_PER_WEIGHT / 2 ? weight / 16 : weight / 2);
       counted = 0;
     }

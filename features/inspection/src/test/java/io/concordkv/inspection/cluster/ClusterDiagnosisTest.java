@@ -338,9 +338,7 @@ class ClusterDiagnosisTest {
   }
 
   @Test
-  void a_member_without_the_call_counts_as_another_release() {
-    assertThat(only(three.silence(3, Reason.OLDER_RELEASE), "mixed-versions", NOTICE).getCause())
-        .startsWith("n1 and n2: 1.0; n3: an older release.");
+  void members_of_different_releases_are_a_notice() {
     only(
         new ReportedCluster(3).report(2, report -> report.setVersion("1.1")),
         "mixed-versions",

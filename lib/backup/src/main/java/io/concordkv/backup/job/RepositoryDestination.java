@@ -88,7 +88,7 @@ public final class RepositoryDestination implements DatedDestination {
       String resumed,
       List<String> skipped) {
     this.worker = worker;
-    this.claim = claim.timedBy(worker.env().clock());
+    this.claim = claim;
     this.objectBytes = objectBytes;
     this.resumed = resumed;
     this.skipped = skipped;

@@ -33,10 +33,6 @@ public record ClusterCatalog(
     keyspaces = List.copyOf(keyspaces);
   }
 
-  public ClusterCatalog(long clusterId, long version, int featureLevel, List<Keyspace> keyspaces) {
-    this(clusterId, version, featureLevel, keyspaces, SourceIdentity.UNKNOWN);
-  }
-
   public ClusterCatalog of(SourceIdentity identity) {
     return new ClusterCatalog(clusterId, version, featureLevel, keyspaces, identity);
   }
@@ -74,7 +70,11 @@ public record ClusterCatalog(
 
   public static ClusterCatalog read(ByteReader in) {
     return new ClusterCatalog(
-        in.u64(), in.varint(), in.u32(), in.list(ClusterCatalog::readKeyspace));
+        in.u64(),
+        in.varint(),
+        in.u32(),
+        in.list(ClusterCatalog::readKeyspace),
+        SourceIdentity.UNKNOWN);
   }
 
   public static Keyspace readKeyspace(ByteReader in) {

@@ -13,11 +13,8 @@ import java.util.List;
 public record SourceIdentity(
     HistoryIds ids, List<String> backups, int droppedKeyspaces, List<Long> changeMillis) {
   /// The identity in a backup that was stored by format 5 or earlier.
-  public static final SourceIdentity UNKNOWN = new SourceIdentity(HistoryIds.NONE, List.of(), -1);
-
-  public SourceIdentity(HistoryIds ids, List<String> backups, int droppedKeyspaces) {
-    this(ids, backups, droppedKeyspaces, List.of());
-  }
+  public static final SourceIdentity UNKNOWN =
+      new SourceIdentity(HistoryIds.NONE, List.of(), -1, List.of());
 
   public SourceIdentity changedAt(List<Long> millis) {
     return new SourceIdentity(ids, backups, droppedKeyspaces, millis);
@@ -28,6 +25,6 @@ public record SourceIdentity(
   }
 
   public static SourceIdentity read(ByteReader in) {
-    return new SourceIdentity(HistoryIds.read(in), in.list(ByteReader::text), in.u32());
+    return new SourceIdentity(HistoryIds.read(in), in.list(ByteReader::text), in.u32(), List.of());
   }
 }

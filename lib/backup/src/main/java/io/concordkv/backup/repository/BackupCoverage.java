@@ -33,7 +33,7 @@ public record BackupCoverage(
     for (var part : parts) {
       if (part.fromMillis > end) {
         if (expected) {
-          gaps.add(new BackupIndex.Gap(end, part.fromMillis));
+          gaps.add(BackupIndex.Gap.between(end, part.fromMillis));
         }
         // Single backups interrupt a gap only if a continuous one follows.
         expected &=

@@ -25,16 +25,6 @@ public record BackupIndex(
     List<Gap> gaps,
     List<String> skipped,
     IndexEvidence evidence) {
-  public BackupIndex(
-      long millis,
-      ShardPositions cut,
-      List<ClusterCatalog> catalogs,
-      List<Data> data,
-      long totalBytes,
-      List<Gap> gaps,
-      List<String> skipped) {
-    this(millis, cut, catalogs, data, totalBytes, gaps, skipped, IndexEvidence.assumed(millis));
-  }
 
   /// An object with items.
   ///
@@ -49,8 +39,8 @@ public record BackupIndex(
   ///
   /// @param shards those that it concerns; empty: any. 0 is one of a keyspace that no catalog has
   public record Gap(long fromMillis, long toMillis, List<Long> shards) {
-    public Gap(long fromMillis, long toMillis) {
-      this(fromMillis, toMillis, List.of());
+    public static Gap between(long fromMillis, long toMillis) {
+      return new Gap(fromMillis, toMillis, List.of());
     }
 
     /// Whether it exceeds the moment that each new, split or dropped shard causes.
@@ -82,9 +72,10 @@ public record BackupIndex(
   }
 
   static BackupIndex read(ByteReader in) {
+    long millis = in.varint();
     var plain =
         new BackupIndex(
-            in.varint(),
+            millis,
             ShardPositions.read(in),
             in.list(ClusterCatalog::read),
             in.list(r ->
@@ -95,8 +86,9 @@ public record BackupIndex(
                     r.varint(),
                     ShardPositions.read(r))),
             in.varint(),
-            in.list(r -> new Gap(r.varint(), r.varint())),
-            in.list(ByteReader::text));
+            in.list(r -> Gap.between(r.varint(), r.varint())),
+            in.list(ByteReader::text),
+            IndexEvidence.assumed(millis));
     if (in.remaining() == 0) {
       return plain;
     }

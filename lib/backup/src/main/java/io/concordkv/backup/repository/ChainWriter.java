@@ -149,11 +149,15 @@ public final class ChainWriter {
         objectBytes,
         continuous,
         null,
-        new BackupIndex(millis, ShardPositions.NONE, List.of(), List.of(), 0, List.of(), skipped));
-  }
-
-  public static ChainWriter resume(Repository repository, String id, int objectBytes) {
-    return resume(RepositoryClaim.again(repository, 0), id, objectBytes, true);
+        new BackupIndex(
+            millis,
+            ShardPositions.NONE,
+            List.of(),
+            List.of(),
+            0,
+            List.of(),
+            skipped,
+            IndexEvidence.assumed(millis)));
   }
 
   /// Continues a complete backup after its last index. One with a fork counts as damaged.

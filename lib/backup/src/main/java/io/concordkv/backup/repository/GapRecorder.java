@@ -162,7 +162,7 @@ final class GapRecorder {
 
   /// Adds a period with unreliable times, even if it is confirmed.
   void addForAll(long fromMillis, long toMillis) {
-    add(new BackupIndex.Gap(fromMillis, toMillis), CLOCK);
+    add(BackupIndex.Gap.between(fromMillis, toMillis), CLOCK);
   }
 
   /// Returns the causes of the gaps since the last call.

@@ -1,7 +1,6 @@
 package io.concordkv.backup.repository;
 
 import io.concordkv.backup.journal.ClusterCatalog;
-import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockCompression;
 import io.concordkv.backup.store.BlockSeal;
@@ -118,11 +117,6 @@ public final class Repository {
 
   public boolean isEncrypted() {
     return seal.encrypts();
-  }
-
-  /// As [RepositoryClaim#take], for a cluster without ids.
-  public void claim(long cluster) {
-    RepositoryClaim.first(this, false).take(cluster, SourceIdentity.UNKNOWN);
   }
 
   /// Fails if the first index of a backup is gone. Pruning deletes that one first.

@@ -5,9 +5,9 @@ import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.codec.ByteWriter;
-import io.concordkv.base.env.Clock;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a cluster may write and prune a repository. Only the thread of the repository
@@ -29,68 +29,82 @@ public final class RepositoryClaim {
   private boolean adopts;
 
   /// Whether the cluster has no data, so that it must not adopt a repository with backups.
-  private boolean sourceIsEmpty;
+  private final boolean sourceIsEmpty;
 
   /// Whether the backup of an adoption is still to come.
   private boolean adopting;
 
   /// The check of a single backup, or null for a schedule and for an adoption.
-  private @Nullable SingleSaveCheck saveCheck;
+  private final @Nullable SingleSaveCheck saveCheck;
 
   /// The lease of a schedule, or null.
-  private @Nullable WriterLease lease;
+  private final @Nullable WriterLease lease;
 
-  private @Nullable Clock clock;
+  /// The wall clock. The claim fails while a schedule of the previous owner still runs.
+  private final LongSupplier nowMillis;
 
   /// @param founding 0 for a repository that was stored by format 5 or earlier
   /// @param id random for each repository; 0: none yet
   private record Owner(long cluster, long founding, long id) {}
 
-  private RepositoryClaim(Repository repository, long id, boolean used, boolean adopts) {
+  private RepositoryClaim(
+      Repository repository,
+      LongSupplier nowMillis,
+      @Nullable WriterLease lease,
+      @Nullable SingleSaveCheck saveCheck,
+      boolean adopts,
+      boolean sourceIsEmpty) {
     this.repository = repository;
-    this.id = id;
-    this.used = used;
+    this.nowMillis = nowMillis;
+    this.lease = lease;
+    this.saveCheck = saveCheck;
     this.adopts = adopts;
+    this.sourceIsEmpty = sourceIsEmpty;
     adopting = adopts;
   }
 
-  /// A claim that creates a missing repository.
+  /// The claim of a schedule that has no backup in the repository yet. It creates a missing
+  /// repository, and lets only the holder of `lease` write.
   ///
   /// @param adopts whether it takes the repository from another owner, once
-  public static RepositoryClaim first(Repository repository, boolean adopts) {
-    return new RepositoryClaim(repository, 0, false, adopts);
+  public static RepositoryClaim ofNewSchedule(
+      Repository repository, LongSupplier nowMillis, WriterLease lease, boolean adopts) {
+    return new RepositoryClaim(repository, nowMillis, lease, null, adopts, false);
   }
 
-  /// A claim that fails if the repository is gone.
+  /// The claim of a schedule that has used the repository before. It fails if the repository is
+  /// gone, and lets only the holder of `lease` write.
   ///
-  /// @param id the result of [#id] at its last use; 0: unknown
-  public static RepositoryClaim again(Repository repository, long id) {
-    return new RepositoryClaim(repository, id, true, false);
+  /// @param id the result of [#id] at its last use, or 0 if it is unknown
+  public static RepositoryClaim ofResumedSchedule(
+      Repository repository, LongSupplier nowMillis, WriterLease lease, long id) {
+    var claim = ofNewSchedule(repository, nowMillis, lease, false);
+    claim.id = id;
+    claim.used = true;
+    return claim;
   }
 
-  /// Lets only the holder of `lease` write. Call it before the first use.
-  public RepositoryClaim fencedBy(WriterLease lease) {
-    this.lease = lease;
-    return this;
+  /// The claim of a single backup. It creates a missing repository. Unless it adopts the
+  /// repository, `check` refuses a clone, and a cluster that has lost writes.
+  ///
+  /// @param sourceIsEmpty whether the cluster has no key and no second keyspace
+  public static RepositoryClaim ofSingleBackup(
+      Repository repository,
+      LongSupplier nowMillis,
+      SingleSaveCheck check,
+      boolean adopts,
+      boolean sourceIsEmpty) {
+    return new RepositoryClaim(
+        repository, nowMillis, null, adopts ? null : check, adopts, sourceIsEmpty);
   }
 
-  /// Lets the claim fail while a schedule of the previous owner runs. Call it before the first use.
-  public RepositoryClaim timedBy(Clock clock) {
-    this.clock = clock;
-    return this;
-  }
-
-  /// Refuses a single backup of a clone, or of a cluster that has lost writes. Call it before the
-  /// first use.
-  public RepositoryClaim checkedBy(SingleSaveCheck check) {
-    saveCheck = adopts ? null : check;
-    return this;
-  }
-
-  /// Sets whether the cluster has no key and no second keyspace. Call it before the first use.
-  public RepositoryClaim byEmptyCluster(boolean empty) {
-    sourceIsEmpty = empty;
-    return this;
+  /// A claim that checks only the owner, and so does not notice a clone. It serves for a [#check]
+  /// before a schedule starts.
+  ///
+  /// @param sourceIsEmpty whether the cluster has no key and no second keyspace
+  public static RepositoryClaim unfenced(
+      Repository repository, LongSupplier nowMillis, boolean adopts, boolean sourceIsEmpty) {
+    return new RepositoryClaim(repository, nowMillis, null, null, adopts, sourceIsEmpty);
   }
 
   boolean isAdopting() {
@@ -119,7 +133,7 @@ public final class RepositoryClaim {
 
   /// Makes the cluster the owner, or fails.
   public void take(long cluster, SourceIdentity source) {
-    var header = header();
+    var header = header(repository);
     var owner = check(header, cluster, source);
     requireLease();
     if (saveCheck != null && !used) {
@@ -141,7 +155,7 @@ public final class RepositoryClaim {
   /// Fails if the repository belongs to another cluster, or to another copy of this one. Writes
   /// nothing.
   public void check(long cluster, SourceIdentity source) {
-    var _ = check(header(), cluster, source);
+    var _ = check(header(repository), cluster, source);
     if (lease != null) {
       lease.requireNoOther();
     }
@@ -149,7 +163,7 @@ public final class RepositoryClaim {
 
   /// Fails as [#take] does.
   void requireWriter(long cluster, SourceIdentity source) {
-    var _ = check(header(), cluster, source);
+    var _ = check(header(repository), cluster, source);
     requireLease();
   }
 
@@ -179,8 +193,8 @@ public final class RepositoryClaim {
               + " has the backups of another cluster with the same settings, such as a lost predecessor."
               + " Restore them first, or use another directory or prefix."
               + " --adopt takes the repository over, and pruning then deletes those backups");
-    } else if (owner.founding != source.ids().founding() && owner.founding != 0 && clock != null) {
-      WriterLease.requireEnded(repository, owner.founding, clock.wall().toEpochMilli());
+    } else if (owner.founding != source.ids().founding() && owner.founding != 0) {
+      WriterLease.requireEnded(repository, owner.founding, nowMillis.getAsLong());
     }
     return owner;
   }
@@ -200,7 +214,7 @@ public final class RepositoryClaim {
 
   /// Fails if the repository is gone or replaced.
   void requirePresent() {
-    var _ = present(header());
+    var _ = present(header(repository));
   }
 
   /// The newest backup stands for a lost header.
@@ -225,12 +239,10 @@ public final class RepositoryClaim {
   /// The founding id of the owner; 0: unknown.
   static long founding(Repository repository) {
     return BackupForks.ifReadable(
-        () ->
-            Optional.ofNullable(first(repository, false).header()).map(Owner::founding).orElse(0L),
-        0L);
+        () -> Optional.ofNullable(header(repository)).map(Owner::founding).orElse(0L), 0L);
   }
 
-  private @Nullable Owner header() {
+  private static @Nullable Owner header(Repository repository) {
     var stored = repository.store.get(Repository.HEADER, 0, BlockSeal.MAX_BYTES);
     return stored == null
         ? null

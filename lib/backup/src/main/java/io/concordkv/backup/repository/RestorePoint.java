@@ -304,7 +304,7 @@ public record RestorePoint(
     var gaps = new ArrayList<>(history.newest.gaps());
     gaps.addAll(history.misdated.gaps());
     if (history.newest.evidence().continuous()) {
-      gaps.add(new BackupIndex.Gap(history.savedMillis, LATEST));
+      gaps.add(BackupIndex.Gap.between(history.savedMillis, LATEST));
     }
     return gaps.stream();
   }

@@ -8,7 +8,6 @@ import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.codec.ByteWriter;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -27,7 +26,7 @@ public final class SingleSaveCheck {
 
   private final Supplier<List<Schedule>> schedules;
   private final Consumer<Duration> pause;
-  private Supplier<Optional<List<String>>> recorded = Optional::empty;
+  private final Supplier<List<String>> recorded;
 
   /// The id of the repository's newest backup, or empty.
   private String newestId = "";
@@ -42,19 +41,16 @@ public final class SingleSaveCheck {
   public record Schedule(long token, String location, List<String> backups) {}
 
   /// @param schedules blocks, and returns the state after all acknowledged changes
+  /// @param recorded blocks, and returns the ids of the cluster's last single backups in all
+  ///   repositories, after all acknowledged changes
   /// @param pause blocks for a time
-  public SingleSaveCheck(Supplier<List<Schedule>> schedules, Consumer<Duration> pause) {
+  public SingleSaveCheck(
+      Supplier<List<Schedule>> schedules,
+      Supplier<List<String>> recorded,
+      Consumer<Duration> pause) {
+    this.recorded = recorded;
     this.schedules = schedules;
     this.pause = pause;
-  }
-
-  /// Also compares the records of the cluster with that of the repository.
-  ///
-  /// @param recorded blocks, and returns the ids of the cluster's last single backups in all
-  ///   repositories, after all acknowledged changes; empty: unknown
-  public SingleSaveCheck comparing(Supplier<Optional<List<String>>> recorded) {
-    this.recorded = recorded;
-    return this;
   }
 
   /// Notes in the repository that the cluster has recorded the backup `id`. A backup without this
@@ -94,8 +90,7 @@ public final class SingleSaveCheck {
   }
 
   private void requireRecord(Repository repository, String newest) {
-    if (recorded(repository).equals(newest)
-        && recorded.get().filter(ids -> new SaveRecords(ids).lack(newest)).isPresent()) {
+    if (recorded(repository).equals(newest) && new SaveRecords(recorded.get()).lack(newest)) {
       throw BackupException.refused(
           "another copy of this cluster has saved the backup %s in %s%s"
               .formatted(newest, repository.location(), ADVICE));

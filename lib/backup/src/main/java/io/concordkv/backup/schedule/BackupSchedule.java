@@ -27,11 +27,6 @@ public record BackupSchedule(
   private static final long LONGEST_UPLOAD_MILLIS = Duration.ofHours(1).toMillis();
   private static final long GRACE_MILLIS = Duration.ofMinutes(5).toMillis();
 
-  public BackupSchedule(
-      String name, long everyMillis, long keepMillis, long uploadMillis, long requestedMillis) {
-    this(name, everyMillis, keepMillis, uploadMillis, requestedMillis, 0, false);
-  }
-
   /// Whether an older release cannot read it.
   public boolean isExtended() {
     return proveMillis != 0 || adopts;
@@ -40,7 +35,13 @@ public record BackupSchedule(
   /// A backup each day, kept for a week, with an upload every 10 seconds.
   public static BackupSchedule usual(String name, long nowMillis) {
     return new BackupSchedule(
-        name, Duration.ofDays(1).toMillis(), Duration.ofDays(7).toMillis(), 10_000, nowMillis);
+        name,
+        Duration.ofDays(1).toMillis(),
+        Duration.ofDays(7).toMillis(),
+        10_000,
+        nowMillis,
+        0,
+        false);
   }
 
   /// The reason why the periods are invalid; null: they are valid.

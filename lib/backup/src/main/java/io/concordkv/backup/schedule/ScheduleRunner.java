@@ -81,7 +81,7 @@ public final class ScheduleRunner {
   private String standingError;
 
   /// Gets the cause of each new period that cannot be restored.
-  private Consumer<GapCause> onGap = _ -> {};
+  private final Consumer<GapCause> onGap;
 
   /// The memory reserved for the uploads, or 0.
   private long reservedBytes;
@@ -139,26 +139,28 @@ public final class ScheduleRunner {
   private record Running(
       BackupUpload upload, long startedMillis, long requestedMillis, long history) {}
 
-  /// As the other constructor, for a member that has just started.
-  public ScheduleRunner(
-      RepositoryWorker worker,
-      Function<String, JournalSource> readers,
-      long cluster,
-      BackupSchedule schedule,
-      TargetState state) {
-    this(worker, readers, cluster, schedule, state, Duration.ZERO);
-  }
+  /// The member that runs a schedule.
+  ///
+  /// @param uptime the time since its start
+  /// @param retentionMillis supplies a time that has certainly passed, or 0 while pruning must wait
+  /// @param onGap gets the cause of each new period that cannot be restored
+  /// @param onPruned gets the id of each deleted backup
+  public record Host(
+      Duration uptime,
+      LongSupplier retentionMillis,
+      Consumer<GapCause> onGap,
+      Consumer<String> onPruned) {}
 
   /// @param readers the source for the name of a reader
   /// @param state the last replicated one
-  /// @param uptime the time since the start of this member
   public ScheduleRunner(
       RepositoryWorker worker,
       Function<String, JournalSource> readers,
       long cluster,
       BackupSchedule schedule,
       TargetState state,
-      Duration uptime) {
+      Host host) {
+    onGap = host.onGap();
     this.worker = worker;
     this.readers = readers;
     this.cluster = cluster;
@@ -171,12 +173,14 @@ public final class ScheduleRunner {
     // The results of another place say nothing about this one.
     boolean samePlace = state.location().equals(worker.repository().location());
     var known = samePlace ? state : TargetState.NONE;
-    upkeep = new TargetUpkeep(worker, known);
+    upkeep = new TargetUpkeep(worker, known, host.retentionMillis(), host.onPruned());
     proofs = new ScheduledProofs(worker, known.evidence().proof());
     forks = new ForkWatch(worker, known.error());
     doubt = new LastingFault(clock());
     currentId = known.current();
-    renewal = new LeaseRenewal(worker, state.count(), samePlace, false, uptime, this::leaveCurrent);
+    renewal =
+        new LeaseRenewal(
+            worker, state.count(), samePlace, false, host.uptime(), this::leaveCurrent);
     startedMillis = known.startedMillis();
     requestedMillis = known.requestedMillis();
     savedMillis = known.savedMillis();
@@ -184,28 +188,14 @@ public final class ScheduleRunner {
     repositoryId = known.evidence().repository();
     history = known.evidence().history();
     claim =
-        (startedMillis == 0
-                ? RepositoryClaim.first(worker.repository(), false)
-                : RepositoryClaim.again(worker.repository(), repositoryId))
-            .fencedBy(renewal.lease)
-            .timedBy(worker.env().clock());
+        startedMillis == 0
+            ? RepositoryClaim.ofNewSchedule(
+                worker.repository(), this::nowMillis, renewal.lease, false)
+            : RepositoryClaim.ofResumedSchedule(
+                worker.repository(), this::nowMillis, renewal.lease, repositoryId);
     renewedNanos = clock().nanos();
     probeNanos = renewedNanos;
     restartNanos = renewedNanos;
-  }
-
-  /// Sets the clock for pruning, and the observer of deleted backups.
-  ///
-  /// @param retentionMillis a time that has certainly passed; 0: pruning waits
-  public ScheduleRunner pruningBy(LongSupplier retentionMillis, Consumer<String> onPruned) {
-    upkeep.pruneBy(retentionMillis, onPruned);
-    return this;
-  }
-
-  /// Sets the observer of the causes of new gaps. Call it before the first sweep.
-  public ScheduleRunner observingGaps(Consumer<GapCause> onGap) {
-    this.onGap = onGap;
-    return this;
   }
 
   /// Returns the refusal, or null. It uses no account, since responses wait for the holders of
@@ -267,7 +257,8 @@ public final class ScheduleRunner {
       renewal.stop(false);
       renewal =
           new LeaseRenewal(worker, renewal.count(), true, true, Duration.ZERO, this::leaveCurrent);
-      claim = RepositoryClaim.first(worker.repository(), true).fencedBy(renewal.lease);
+      claim =
+          RepositoryClaim.ofNewSchedule(worker.repository(), this::nowMillis, renewal.lease, true);
     }
     if (reservedBytes == 0) {
       var refusal = reserve();

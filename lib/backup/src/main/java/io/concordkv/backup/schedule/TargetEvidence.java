@@ -25,7 +25,7 @@ public record TargetEvidence(
     return new TargetEvidence(
         in.u64(),
         in.u64(),
-        in.list(r -> new BackupIndex.Gap(r.varint(), r.varint())),
+        in.list(r -> BackupIndex.Gap.between(r.varint(), r.varint())),
         RestoreProof.read(in));
   }
 }

@@ -29,7 +29,7 @@ public record TargetState(
     List<Listed> backups,
     TargetEvidence evidence) {
   public static final TargetState NONE =
-      new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of());
+      new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of(), TargetEvidence.NONE);
 
   private static final int MAX_TEXT = 1000;
   private static final int MAX_SINGLE_BACKUPS = 100;
@@ -46,31 +46,6 @@ public record TargetState(
     current = shortened(current);
     error = shortened(error);
     backups = List.copyOf(backups);
-  }
-
-  public TargetState(
-      String location,
-      boolean encrypted,
-      String current,
-      long count,
-      long startedMillis,
-      long requestedMillis,
-      long savedMillis,
-      long copiedBytes,
-      String error,
-      List<Listed> backups) {
-    this(
-        location,
-        encrypted,
-        current,
-        count,
-        startedMillis,
-        requestedMillis,
-        savedMillis,
-        copiedBytes,
-        error,
-        backups,
-        TargetEvidence.NONE);
   }
 
   /// Whether an older release cannot read it.
@@ -95,7 +70,8 @@ public record TargetState(
         Math.clamp(backup.toMillis, 1, nowMillis),
         -1,
         "",
-        List.of(backup));
+        List.of(backup),
+        TargetEvidence.NONE);
   }
 
   /// This state of a single backup, which also lists the backups that `earlier` has listed.
@@ -114,7 +90,8 @@ public record TargetState(
         savedMillis,
         copiedBytes,
         error,
-        all.subList(Math.max(0, all.size() - MAX_SINGLE_BACKUPS), all.size()));
+        all.subList(Math.max(0, all.size() - MAX_SINGLE_BACKUPS), all.size()),
+        TargetEvidence.NONE);
   }
 
   /// This state while no backup can run.

@@ -9,7 +9,6 @@ import io.concordkv.backup.repository.ChainVerifier;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.wiring.Completion;
-import io.concordkv.base.wrapper.SteadyClock;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -39,13 +38,13 @@ final class TargetUpkeep {
   private final LinkedHashMap<String, Entry> uploaded = new LinkedHashMap<>();
 
   /// The clock for pruning.
-  private LongSupplier retentionMillis;
+  private final LongSupplier retentionMillis;
 
   /// Its last reading.
   private long prunableMillis;
 
   /// Gets the id of each deleted backup.
-  private Consumer<String> onPruned = _ -> {};
+  private final Consumer<String> onPruned;
 
   /// Until the first listing those of the previous leader; null: to be computed.
   private @Nullable List<BackupIndex.Gap> gaps;
@@ -70,17 +69,17 @@ final class TargetUpkeep {
 
   private boolean stopped;
 
-  TargetUpkeep(RepositoryWorker worker, TargetState known) {
+  TargetUpkeep(
+      RepositoryWorker worker,
+      TargetState known,
+      LongSupplier retentionMillis,
+      Consumer<String> onPruned) {
     this.worker = worker;
-    retentionMillis = new SteadyClock(worker.env().clock())::retentionMillis;
+    this.retentionMillis = retentionMillis;
+    this.onPruned = onPruned;
     gaps = known.evidence().gaps();
     known.backups().forEach(each -> listed.put(each.id(), each));
     dueIn(Duration.ZERO);
-  }
-
-  void pruneBy(LongSupplier retentionMillis, Consumer<String> onPruned) {
-    this.retentionMillis = retentionMillis;
-    this.onPruned = onPruned;
   }
 
   /// A clock can tell a lasting step from two short ones only if it is read between them.

@@ -24,7 +24,8 @@ final class OldRepository implements ObjectStore {
   final TreeMap<String, Bytes> objects = new TreeMap<>();
   final List<String> listings = new ArrayList<>();
   final List<String> unannounced = new ArrayList<>();
-  SourceIdentity source = new SourceIdentity(new HistoryIds(2, 2, 2, false), List.of(), 0);
+  SourceIdentity source =
+      new SourceIdentity(new HistoryIds(2, 2, 2, false), List.of(), 0, List.of());
   boolean continuous = true;
   boolean adopts;
   List<BackupIndex.Gap> gaps = List.of();
@@ -44,7 +45,8 @@ final class OldRepository implements ObjectStore {
             1,
             1,
             1,
-            List.of(new ClusterCatalog.Keyspace(1, "k", false, Bytes.EMPTY, List.of(shard))));
+            List.of(new ClusterCatalog.Keyspace(1, "k", false, Bytes.EMPTY, List.of(shard))),
+            SourceIdentity.UNKNOWN);
     var none = ShardPositions.NONE;
     long saved = clockMillis[0];
     for (int number = 0; number < clockMillis.length; number++) {

@@ -2,6 +2,7 @@ package io.concordkv.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.backup.OwnerClaims;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.Bytes;
@@ -75,7 +76,7 @@ final class OldRepositoryTest {
   @Test
   void a_restored_cluster_follows_its_predecessor() {
     var origin = backup(50, 99);
-    old.source = new SourceIdentity(new HistoryIds(4, 4, 4, false), List.of(origin), 0);
+    old.source = new SourceIdentity(new HistoryIds(4, 4, 4, false), List.of(origin), 0, List.of());
     assertThat(backup(1, 10)).isEqualTo(newest());
   }
 
@@ -139,9 +140,10 @@ final class OldRepositoryTest {
 
   private void become(long founding, long lineage, boolean adopts, String... known) {
     old.source =
-        new SourceIdentity(new HistoryIds(founding, lineage, lineage, false), List.of(known), 0);
+        new SourceIdentity(
+            new HistoryIds(founding, lineage, lineage, false), List.of(known), 0, List.of());
     old.adopts = adopts;
-    RepositoryClaim.first(old.repository, true).take(1, old.source);
+    OwnerClaims.of(old.repository, true).take(1, old.source);
   }
 
   private String doubt(long hour) {
@@ -230,7 +232,7 @@ final class OldRepositoryTest {
       long repositoryId, long startHour, boolean forked) {
     old.repositoryId = repositoryId;
     var _ = backup(1, 10, 12);
-    old.source = new SourceIdentity(new HistoryIds(2, 4, 4, false), List.of(), 0);
+    old.source = new SourceIdentity(new HistoryIds(2, 4, 4, false), List.of(), 0, List.of());
     var _ = old.backup(1_000_000_030, startHour * HOUR - ClockDoubts.SKEW_MILLIS, 13 * HOUR);
 
     assertThat(BackupForks.of(old.repository).problem().isPresent()).isEqualTo(forked);
@@ -281,7 +283,7 @@ final class OldRepositoryTest {
     var _ = backup(1, 8, 10, 20, 12, 21, 23);
 
     for (long hour : List.of(10, 15, 21)) {
-      assertThat(at(hour).gap()).contains(new BackupIndex.Gap(9 * HOUR, 22 * HOUR));
+      assertThat(at(hour).gap()).contains(BackupIndex.Gap.between(9 * HOUR, 22 * HOUR));
     }
   }
 }

@@ -96,7 +96,7 @@ public final class WatchHub {
   private int streams;
 
   /// Returns the reason why all watches must end, or null while they may run.
-  private Supplier<@Nullable String> endReason = () -> null;
+  private final Supplier<@Nullable String> endReason;
 
   // The content in which a read met damage. Lagging watches wait until it is replaced.
   private long unreadableEra = -1;
@@ -108,8 +108,15 @@ public final class WatchHub {
   private long reportedCompaction;
 
   /// @param damaged receives the error if the history is damaged
+  /// @param endReason returns the reason why no further event can follow, or null while events can
+  ///   follow
   public WatchHub(
-      MvccStore store, Env env, WatchOptions options, Consumer<CorruptionError> damaged) {
+      MvccStore store,
+      Env env,
+      WatchOptions options,
+      Consumer<CorruptionError> damaged,
+      Supplier<@Nullable String> endReason) {
+    this.endReason = endReason;
     this.store = store;
     this.damaged = damaged;
     this.env = env;
@@ -259,11 +266,6 @@ public final class WatchHub {
     reportCompaction();
     catchUp();
     endIfFinal();
-  }
-
-  /// Sets the reason why no further event can follow. It returns null while events can follow.
-  public void endWhile(Supplier<@Nullable String> reason) {
-    endReason = reason;
   }
 
   /// Cancels the synced watches if no further event can follow. Call it when the reason changes.

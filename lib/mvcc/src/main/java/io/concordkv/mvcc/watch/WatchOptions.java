@@ -21,17 +21,12 @@ public record WatchOptions(
   private static final long RECENT_BYTES = 8 << 20;
 
   public static final WatchOptions DEFAULT =
-      new WatchOptions(Duration.ofMinutes(10), 2 << 20, 1000);
+      new WatchOptions(Duration.ofMinutes(10), 2 << 20, 1000, CATCH_UP_WATCHES, RECENT_BYTES);
 
   public WatchOptions {
     Check.that(
         catchUpWatches > 0 && recentBytes >= 0,
         "catchUpWatches is positive and recentBytes is not negative");
-  }
-
-  /// Uses the default sizes of a step.
-  public WatchOptions(Duration progressInterval, int maxResponseBytes, int catchUpRevisions) {
-    this(progressInterval, maxResponseBytes, catchUpRevisions, CATCH_UP_WATCHES, RECENT_BYTES);
   }
 
   public WatchOptions withProgressInterval(Duration progressInterval) {

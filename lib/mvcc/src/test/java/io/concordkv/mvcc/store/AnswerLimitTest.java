@@ -29,7 +29,9 @@ final class AnswerLimitTest {
 
   private final MapEngine engine = new MapEngine();
   private final MvccStore store =
-      MvccStore.open(engine, new MvccOptions(1, 1, 10, 4).withMaxAnswerBytes(100_000));
+      MvccStore.open(
+          engine,
+          MvccOptions.DEFAULT.withPurgeBatch(10).withRecentPairs(4).withMaxAnswerBytes(100_000));
 
   AnswerLimitTest() {
     for (int i = 0; i < KEYS; i++) {

@@ -27,7 +27,8 @@ final class ChangeMemoryProperty {
   private static final class Queue {
     final MapEngine engine = new MapEngine();
     final MvccStore store =
-        MvccStore.open(engine, new MvccOptions(1, 1, 10, 4).withLongDeletion(9));
+        MvccStore.open(
+            engine, MvccOptions.DEFAULT.withPurgeBatch(10).withRecentPairs(4).withLongDeletion(9));
     final EtcdModel model = new EtcdModel();
 
     Queue(IntSupplier valueBytes) {
@@ -79,7 +80,7 @@ final class ChangeMemoryProperty {
       for (var order : RangeQuery.SortOrder.values()) {
         for (var target : List.of(RangeQuery.SortTarget.KEY, RangeQuery.SortTarget.CREATE)) {
           var queue = new Queue(() -> VALUE_BYTES);
-          var head = new RangeQuery(QUEUE, 1, 0, order, target, false, false, 0, 0, 0, 0);
+          var head = new RangeQuery(QUEUE, 1, 0, order, target, false, false, 0, 0, 0, 0, 0);
           var pop = deleteAndRead(deleted, head);
           assertThat(queue.store.footprint(pop).answerBytes()).isLessThan(3 * VALUE_BYTES);
           assertThat(queue.apply(List.of(pop))).isEqualTo(2 * VALUE_BYTES);
@@ -145,6 +146,7 @@ final class ChangeMemoryProperty {
             gen.oneIn(8),
             0,
             gen.oneIn(6) ? gen.below(KEYS) : 0,
+            0,
             0,
             0));
   }

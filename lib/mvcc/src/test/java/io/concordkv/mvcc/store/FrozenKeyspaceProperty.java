@@ -33,7 +33,8 @@ final class FrozenKeyspaceProperty {
   private static final long PLENTY = 1 << 20;
 
   private final MapEngine engine = new MapEngine();
-  private final MvccStore store = MvccStore.open(engine, new MvccOptions(1, 1, 5, 4));
+  private final MvccStore store =
+      MvccStore.open(engine, MvccOptions.DEFAULT.withPurgeBatch(5).withRecentPairs(4));
   private final EtcdModel model = new EtcdModel();
 
   private void apply(Mutation mutation) {

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /// Compares the size that a store maintains with the size that another one counts in the same rows.
 final class KeyspaceSizeProperty {
-  private static final MvccOptions OPTIONS = new MvccOptions(1, 1, 5, 16);
+  private static final MvccOptions OPTIONS =
+      MvccOptions.DEFAULT.withPurgeBatch(5).withRecentPairs(16);
 
   private final MapEngine engine = new MapEngine();
   private final MvccStore store = MvccStore.open(engine, OPTIONS);

@@ -85,6 +85,7 @@ final class LargeStepsTest {
             0,
             0,
             0,
+            0,
             0);
 
     data.apply(

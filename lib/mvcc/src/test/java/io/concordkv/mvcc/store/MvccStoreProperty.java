@@ -42,7 +42,17 @@ final class MvccStoreProperty {
     private final RandomMutations draw;
     private final MapEngine engine = new MapEngine();
     private final MapEngine twinEngine = new MapEngine();
-    private final MvccOptions options = new MvccOptions(7, 3, 5, 16).withSizes(4, 2, 50);
+    private final MvccOptions options =
+        new MvccOptions(
+            7,
+            3,
+            5,
+            16,
+            MvccOptions.MAX_ANSWER_BYTES,
+            4,
+            2,
+            50,
+            MvccOptions.DEFAULT.longDeletion());
     private final EtcdModel model = new EtcdModel();
     private MvccStore store = MvccStore.open(engine, options.withLongDeletion(3));
     private MvccStore twin = MvccStore.open(twinEngine, options);

@@ -68,7 +68,11 @@ final class PagedRangeProperty {
       this.gen = gen;
       this.routes = routes;
       draw = new RandomMutations(gen);
-      var options = new MvccOptions(1, 1, 3, gen.oneOf(4, 256)).withSizes(4, gen.oneOf(2, 8), 50);
+      var options =
+          MvccOptions.DEFAULT
+              .withPurgeBatch(3)
+              .withRecentPairs(gen.oneOf(4, 256))
+              .withSizes(4, gen.oneOf(2, 8), 50);
       store = MvccStore.open(engine, options.withLongDeletion(3));
       store.shareCache(new RecentPairs.Pool(gen.oneOf(500, 1 << 20)));
     }
@@ -173,7 +177,8 @@ final class PagedRangeProperty {
           option == 4 ? bound : 0,
           option == 5 ? bound : 0,
           option == 6 ? bound : 0,
-          option == 7 ? bound : 0);
+          option == 7 ? bound : 0,
+          0);
     }
 
     /// Notes only routes that are certain, whatever the changes since the revision were.

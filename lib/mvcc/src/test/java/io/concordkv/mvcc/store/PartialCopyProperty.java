@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 /// Copies some keys of a store that changes and compacts meanwhile, and compares all that clients
 /// can read. The receiver restarts between pieces.
 final class PartialCopyProperty {
-  private static final MvccOptions OPTIONS = new MvccOptions(1, 1, 5, 16).withLongDeletion(3);
+  private static final MvccOptions OPTIONS =
+      MvccOptions.DEFAULT.withPurgeBatch(5).withRecentPairs(16).withLongDeletion(3);
 
   @Test
   void a_copy_has_the_versions_events_and_leases_of_its_keys() {

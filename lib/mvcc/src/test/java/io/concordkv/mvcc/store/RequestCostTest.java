@@ -92,7 +92,7 @@ final class RequestCostTest {
   private static RangeQuery sorted(
       SortOrder order, SortTarget target, long limit, long minModRevision) {
     return new RangeQuery(
-        PODS.span(), limit, 0, order, target, false, false, minModRevision, 0, 0, 0);
+        PODS.span(), limit, 0, order, target, false, false, minModRevision, 0, 0, 0, 0);
   }
 
   @Test
@@ -127,7 +127,18 @@ final class RequestCostTest {
     for (boolean count : List.of(true, false)) {
       var query =
           new RangeQuery(
-              PODS.span(), 50, revision, SortOrder.NONE, SortTarget.KEY, true, count, 0, 0, 0, 0);
+              PODS.span(),
+              50,
+              revision,
+              SortOrder.NONE,
+              SortTarget.KEY,
+              true,
+              count,
+              0,
+              0,
+              0,
+              0,
+              0);
       assertThat(read(query).count()).isEqualTo(keys);
       hasRead(15, 0);
     }
@@ -211,7 +222,8 @@ final class RequestCostTest {
             WatchOptions.DEFAULT,
             damage -> {
               throw damage;
-            });
+            },
+            () -> null);
     var answers = new ArrayList<WatchAnswer>();
     var stream =
         hub.open(

@@ -37,7 +37,8 @@ import org.junit.jupiter.api.Test;
 /// Compares the shortcuts of a change with the plain way: computed deletions, previous pairs from
 /// the cache, and the prediction of a commit, on which the vote of a participant rests.
 final class StoreShortcutsProperty {
-  private static final MvccOptions OPTIONS = new MvccOptions(1, 1, 5, 16).withSizes(4, 2, 50);
+  private static final MvccOptions OPTIONS =
+      MvccOptions.DEFAULT.withPurgeBatch(5).withRecentPairs(16).withSizes(4, 2, 50);
 
   @Test
   @Tag("scaled")
@@ -108,7 +109,7 @@ final class StoreShortcutsProperty {
   }
 
   private static void purge(Gen gen) {
-    var options = new MvccOptions(1, 1, gen.between(1, 9), 16);
+    var options = MvccOptions.DEFAULT.withPurgeBatch(gen.between(1, 9)).withRecentPairs(16);
     var purged = Opened.with(options);
     var kept = Opened.with(options);
     for (int step = 0; step < 150; step++) {
@@ -184,7 +185,7 @@ final class StoreShortcutsProperty {
   /// The leader shortens a step, and the followers repeat the shortened one from the log.
   @Test
   void a_step_that_long_keys_shorten_deletes_the_same_rows_on_each_replica() {
-    var opened = Opened.with(new MvccOptions(1, 1, 100, 16));
+    var opened = Opened.with(MvccOptions.DEFAULT.withPurgeBatch(100).withRecentPairs(16));
     for (int i = 0; i < 10; i++) {
       var key = Bytes.of("k" + i % 3).plus(Bytes.wrap(new byte[300 << 10]));
       var _ = opened.apply(new Operation.Put(key, Bytes.EMPTY, 0, false, false, false));

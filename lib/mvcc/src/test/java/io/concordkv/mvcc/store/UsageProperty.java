@@ -29,7 +29,8 @@ final class UsageProperty {
   private static final long PLENTY = 1 << 20;
 
   private final MapEngine engine = new MapEngine();
-  private final MvccStore store = MvccStore.open(engine, new MvccOptions(1, 1, 5, 4));
+  private final MvccStore store =
+      MvccStore.open(engine, MvccOptions.DEFAULT.withPurgeBatch(5).withRecentPairs(4));
 
   private record Size(long count, long bytes) {
     Size plus(Size other) {

@@ -30,9 +30,11 @@ final class HistoryReadsTest {
   private final SimEnv env = simulation.env("node");
   private final MapEngine engine = new MapEngine();
   private final MvccStore store =
-      MvccStore.open(engine, new MvccOptions(1, 1, 7, 4).withSizes(4, 2, 500));
+      MvccStore.open(
+          engine, MvccOptions.DEFAULT.withPurgeBatch(7).withRecentPairs(4).withSizes(4, 2, 500));
   private final List<CorruptionError> damages = new ArrayList<>();
-  private final WatchHub hub = new WatchHub(store, env, WatchOptions.DEFAULT, damages::add);
+  private final WatchHub hub =
+      new WatchHub(store, env, WatchOptions.DEFAULT, damages::add, () -> null);
 
   private final class Client {
     private final List<WatchAnswer> answers = new ArrayList<>();

@@ -33,10 +33,11 @@ final class LiveEventsTest {
       new WatchHub(
           store,
           simulation.env("node"),
-          new WatchOptions(Duration.ofMinutes(10), 2 << 20, 5),
+          new WatchOptions(Duration.ofMinutes(10), 2 << 20, 5, 64, 8 << 20),
           damage -> {
             throw damage;
-          });
+          },
+          () -> null);
 
   private final class Client {
     final List<WatchAnswer> answers = new ArrayList<>();

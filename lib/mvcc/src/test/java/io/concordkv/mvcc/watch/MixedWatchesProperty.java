@@ -73,7 +73,9 @@ final class MixedWatchesProperty {
       store =
           MvccStore.open(
               engine,
-              new MvccOptions(1, 1, 7, gen.oneOf(4, 4, 64))
+              MvccOptions.DEFAULT
+                  .withPurgeBatch(7)
+                  .withRecentPairs(gen.oneOf(4, 4, 64))
                   .withSizes(4, 2, gen.oneOf(40, 500, 1 << 20))
                   .withLongDeletion(gen.oneOf(2, 100)));
       var options =
@@ -90,7 +92,8 @@ final class MixedWatchesProperty {
               options,
               damage -> {
                 throw damage;
-              });
+              },
+              () -> null);
       connect();
       connect();
     }

@@ -25,7 +25,11 @@ import org.junit.jupiter.api.Test;
 /// replace the content. [WatchedClient] compares each response with the log.
 final class WatchHubProperty {
   private static final MvccOptions OPTIONS =
-      new MvccOptions(1, 1, 7, 64).withSizes(4, 2, 500).withLongDeletion(2);
+      MvccOptions.DEFAULT
+          .withPurgeBatch(7)
+          .withRecentPairs(64)
+          .withSizes(4, 2, 500)
+          .withLongDeletion(2);
 
   @Test
   void watches_are_ordered_unique_atomic_reliable_resumable_and_bookmarkable() {
@@ -106,7 +110,8 @@ final class WatchHubProperty {
                   gen.oneOf(0, 150, 1000, 8 << 20)),
               damage -> {
                 throw damage;
-              });
+              },
+              () -> null);
       for (int i = 0; i < 3; i++) {
         var client = new WatchedClient(model, gen.between(1, 4));
         client.stream = hub.open(client.sink);

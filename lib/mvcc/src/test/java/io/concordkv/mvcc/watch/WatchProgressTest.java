@@ -30,7 +30,8 @@ final class WatchProgressTest {
           WatchOptions.DEFAULT,
           damage -> {
             throw damage;
-          });
+          },
+          () -> null);
 
   private void apply(Mutation mutation) {
     var ready = (MvccStore.Prepared.Ready) store.prepare(List.of(mutation));

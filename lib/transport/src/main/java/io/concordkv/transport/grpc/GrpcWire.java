@@ -43,10 +43,6 @@ public final class GrpcWire implements Wire {
   private final PeerTls tls;
   private final List<Server> servers = new ArrayList<>();
 
-  public GrpcWire(Sockets sockets, PeerConfig config) {
-    this(sockets, config, PeerTls.NONE);
-  }
-
   public GrpcWire(Sockets sockets, PeerConfig config, PeerTls tls) {
     this.sockets = sockets;
     this.config = config;

@@ -29,26 +29,13 @@ public record Roster(
   ///
   /// @param probes returns the JSON response for another path, or an empty text if there is none.
   ///   Called on the transport's thread
-  public record Page(long cluster, String json, UnaryOperator<String> probes) {
-    public Page(long cluster, String json) {
-      this(cluster, json, _ -> "");
-    }
-  }
+  public record Page(long cluster, String json, UnaryOperator<String> probes) {}
 
   public Roster {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     directoryIds = Collections.unmodifiableSortedMap(new TreeMap<>(directoryIds));
     removed = Collections.unmodifiableSortedSet(new TreeSet<>(removed));
     furtherAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(furtherAddresses));
-  }
-
-  /// Peers with one address each.
-  public Roster(
-      SortedMap<Long, InetSocketAddress> peers,
-      SortedMap<Long, Long> directoryIds,
-      SortedSet<Long> removed,
-      Page page) {
-    this(peers, directoryIds, removed, page, new TreeMap<>());
   }
 
   /// All addresses of a peer, in order; none if it is unknown.
@@ -61,6 +48,11 @@ public record Roster(
 
   /// Peers of which only the addresses are known.
   public static Roster of(Map<Long, InetSocketAddress> peers) {
-    return new Roster(new TreeMap<>(peers), new TreeMap<>(), new TreeSet<>(), new Page(0, "[]"));
+    return new Roster(
+        new TreeMap<>(peers),
+        new TreeMap<>(),
+        new TreeSet<>(),
+        new Page(0, "[]", _ -> ""),
+        new TreeMap<>());
   }
 }

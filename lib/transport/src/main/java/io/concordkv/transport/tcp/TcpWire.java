@@ -31,10 +31,6 @@ public final class TcpWire implements Wire {
   private final PeerTls tls;
   private final List<Channel> listeners = new ArrayList<>();
 
-  public TcpWire(Sockets sockets, PeerConfig config) {
-    this(sockets, config, PeerTls.NONE);
-  }
-
   public TcpWire(Sockets sockets, PeerConfig config, PeerTls tls) {
     this.sockets = sockets;
     this.config = config;

@@ -8,6 +8,7 @@ import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.Lane;
 import io.concordkv.transport.peer.Handshake;
+import io.concordkv.transport.peer.PeerTls;
 import io.concordkv.transport.peer.PeerTransportContract;
 import io.concordkv.transport.peer.Roster;
 import io.grpc.CallOptions;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 final class GrpcTransportIT extends PeerTransportContract {
   GrpcTransportIT() {
-    super(GrpcWire::new);
+    super((sockets, config) -> new GrpcWire(sockets, config, PeerTls.NONE));
   }
 
   /// Sends `messages` in one call to node 3 and waits until node 3 has delivered `expected`.
@@ -82,8 +83,9 @@ final class GrpcTransportIT extends PeerTransportContract {
   @Test
   void a_call_returns_the_list_of_members() throws IOException {
     try (var third = open(3, 42, anyPort())) {
-      var page = new Roster.Page(42, "[{}]");
-      third.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page));
+      var page = new Roster.Page(42, "[{}]", _ -> "");
+      third.roster(
+          new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page, new TreeMap<>()));
       assertThat(GrpcMembers.ask(third.localAddress(), Duration.ofSeconds(60), null, "/members"))
           .isEqualTo(page);
     }

@@ -182,7 +182,12 @@ public abstract class PeerTransportContract extends TransportContract {
       directoryIds.put(4L, 400L);
       directoryIds.put(5L, 5L);
       third.roster(
-          new Roster(new TreeMap<>(), directoryIds, new TreeSet<>(), new Roster.Page(42, "[]")));
+          new Roster(
+              new TreeMap<>(),
+              directoryIds,
+              new TreeSet<>(),
+              new Roster.Page(42, "[]", _ -> ""),
+              new TreeMap<>()));
       try (var fourth = open(4, 42, anyPort());
           var fifth = open(5, 42, anyPort())) {
         fifth.onExpelled(why::add);
@@ -267,7 +272,12 @@ public abstract class PeerTransportContract extends TransportContract {
   private static Roster removed(long id) {
     var removed = new TreeSet<Long>();
     removed.add(id);
-    return new Roster(new TreeMap<>(), new TreeMap<>(), removed, new Roster.Page(42, "[]"));
+    return new Roster(
+        new TreeMap<>(),
+        new TreeMap<>(),
+        removed,
+        new Roster.Page(42, "[]", _ -> ""),
+        new TreeMap<>());
   }
 
   @Test

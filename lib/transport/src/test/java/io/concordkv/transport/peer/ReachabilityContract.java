@@ -125,7 +125,7 @@ public abstract class ReachabilityContract {
         new TreeMap<>(Map.of(peer, addresses[0])),
         new TreeMap<>(Map.of(peer, directoryId)),
         new TreeSet<>(),
-        new Roster.Page(42, "[]"),
+        new Roster.Page(42, "[]", _ -> ""),
         new TreeMap<>(Map.of(peer, List.of(addresses).subList(1, addresses.length))));
   }
 
@@ -239,8 +239,10 @@ public abstract class ReachabilityContract {
     var two = open(2);
     oneWay(one, two);
     loop.runUntil(() -> one.connected(2));
-    var page = new Roster.Page(42, "[]");
-    two.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(List.of(1L)), page));
+    var page = new Roster.Page(42, "[]", _ -> "");
+    two.roster(
+        new Roster(
+            new TreeMap<>(), new TreeMap<>(), new TreeSet<>(List.of(1L)), page, new TreeMap<>()));
     loop.runUntil(() -> !expulsions.isEmpty() && !one.connected(2));
     assertThat(expulsions).containsOnly(Expulsion.REMOVED);
   }

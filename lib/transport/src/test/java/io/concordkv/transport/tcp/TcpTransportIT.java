@@ -8,6 +8,7 @@ import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.Lane;
 import io.concordkv.transport.peer.Handshake;
+import io.concordkv.transport.peer.PeerTls;
 import io.concordkv.transport.peer.PeerTransport;
 import io.concordkv.transport.peer.PeerTransportContract;
 import io.concordkv.transport.peer.Roster;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 final class TcpTransportIT extends PeerTransportContract {
   TcpTransportIT() {
-    super(TcpWire::new);
+    super((sockets, config) -> new TcpWire(sockets, config, PeerTls.NONE));
   }
 
   @Test
@@ -72,7 +73,11 @@ final class TcpTransportIT extends PeerTransportContract {
     try (var third = open(3, 42, anyPort())) {
       third.roster(
           new Roster(
-              new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new Roster.Page(42, "[{}]")));
+              new TreeMap<>(),
+              new TreeMap<>(),
+              new TreeSet<>(),
+              new Roster.Page(42, "[{}]", _ -> ""),
+              new TreeMap<>()));
       assertThat(get(third, "/members"))
           .startsWith("HTTP/1.1 200 OK\r\n")
           .contains("X-Etcd-Cluster-Id: 2a\r\n")

@@ -77,7 +77,9 @@ public final class BackupOperator {
             chance.nextLong(1500, 8000),
             chance.nextLong(1000, 20_000),
             chance.nextInt(6) == 0 ? 0 : chance.nextLong(100, 600),
-            1);
+            1,
+            0,
+            false);
     cluster.onOpened(node -> {
       var env = requireNonNull(node.env());
       var thread =
@@ -111,7 +113,8 @@ public final class BackupOperator {
   public void heal() {
     faults = false;
     schedule =
-        new BackupSchedule(NAME, Duration.ofDays(365).toMillis(), schedule.keepMillis(), 1000, 1);
+        new BackupSchedule(
+            NAME, Duration.ofDays(365).toMillis(), schedule.keepMillis(), 1000, 1, 0, false);
   }
 
   /// Call it after each event of a node.

@@ -68,7 +68,9 @@ final class DrawnSettings {
   private MvccOptions mvcc() {
     int purgeBatch = oneOf("purgeBatch", 1, 10, 1000);
     int recentPairs = oneOf("recentPairs", 4, 4, 64, 1 << 16);
-    return new MvccOptions(1, 1, purgeBatch, recentPairs)
+    return MvccOptions.DEFAULT
+        .withPurgeBatch(purgeBatch)
+        .withRecentPairs(recentPairs)
         .withSizes(
             oneOf("pageKeys", 4, 5, 8, 64),
             oneOf("copiedKeys", 0, 2, 10, 256),

@@ -127,7 +127,13 @@ public final class AgingRun {
     simulation.runFor(SETTLE);
     var schedule =
         new BackupSchedule(
-            OperatedCluster.TARGET, Duration.ofDays(1).toMillis(), KEEP.toMillis(), 2000, 1);
+            OperatedCluster.TARGET,
+            Duration.ofDays(1).toMillis(),
+            KEEP.toMillis(),
+            2000,
+            1,
+            0,
+            false);
     cluster.<Boolean>ask(
         (node, reply) -> node.backups().schedule(schedule.name(), _ -> schedule, reply));
     long end = cluster.nowMillis() + length.toMillis();

@@ -231,11 +231,23 @@ final class OperatedCluster {
         .toList();
   }
 
+  /// The single backups that any member has recorded.
+  private List<String> recorded() {
+    return site.nodes().stream()
+        .flatMap(node -> node.backups().table().state("").backups().stream())
+        .map(TargetState.Listed::id)
+        .toList();
+  }
+
   BackupUpload upload(boolean continuous) {
     var worker = worker(terminal, target);
     var claim =
-        RepositoryClaim.first(worker.repository(), false)
-            .checkedBy(new SingleSaveCheck(this::schedules, _ -> {}));
+        RepositoryClaim.ofSingleBackup(
+            worker.repository(),
+            () -> terminal.clock().wall().toEpochMilli(),
+            new SingleSaveCheck(this::schedules, this::recorded, _ -> {}),
+            false,
+            false);
     return new BackupUpload(
         terminal,
         new ClusterSource(link(), "save/" + nowMillis(), Duration.ofMinutes(1)),

@@ -118,7 +118,9 @@ final class SiteOperator {
                 pick(List.of(8000, 3_600_000, 3_600_000)),
                 pick(List.of(1000, 15_000, 3_600_000, 3_600_000)),
                 pick(List.of(0, 400, 400, 1000, 1000)),
-                cluster.nowMillis()));
+                cluster.nowMillis(),
+                0,
+                false));
     cluster.<Boolean>ask(
         (node, reply) -> node.backups().schedule(schedule.name(), _ -> schedule, reply));
   }

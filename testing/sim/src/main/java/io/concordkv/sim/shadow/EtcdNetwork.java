@@ -58,13 +58,13 @@ record EtcdNetwork(SimProcess process, List<EtcdModel> clusters, List<String> ad
           response -> {
             var member = listener(address);
             if (member.isEmpty()) {
-              response.complete(new Sighting(address, Reach.REFUSED));
+              response.complete(Sighting.withoutHeader(address, Reach.REFUSED));
             } else if (member.get().responds()) {
               response.complete(new Sighting(address, Reach.IDENTIFIED, member.get().header()));
             }
           });
     } catch (SimProcess.NoResponse silent) {
-      return new Sighting(address, Reach.SILENT);
+      return Sighting.withoutHeader(address, Reach.SILENT);
     }
   }
 

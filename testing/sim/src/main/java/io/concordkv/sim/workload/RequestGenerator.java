@@ -111,7 +111,8 @@ final class RequestGenerator {
         bound(revision),
         bound(revision),
         bound(revision),
-        bound(revision));
+        bound(revision),
+        0);
   }
 
   /// Draws a revision: mostly the current one (0), otherwise a recent, compacted or future one.

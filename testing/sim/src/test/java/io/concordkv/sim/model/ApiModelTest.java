@@ -161,7 +161,7 @@ class ApiModelTest {
   }
 
   private static RangeQuery query(Span span, long limit, SortOrder order, SortTarget target) {
-    return new RangeQuery(span, limit, 0, order, target, false, false, 0, 0, 0, 0);
+    return new RangeQuery(span, limit, 0, order, target, false, false, 0, 0, 0, 0, 0);
   }
 
   private List<String> keys(RangeQuery query) {

@@ -179,7 +179,7 @@ class BackupSchedulesTest {
               Map.of("a", new RepositoryWorker(envs.get(i), envs.get(i).workers(), repository)),
               null);
     }
-    var schedule = new BackupSchedule("a", 1_000_000, 1_000_000, 100, 1);
+    var schedule = new BackupSchedule("a", 1_000_000, 1_000_000, 100, 1, 0, false);
     three.<Boolean>ask(reply -> node(three.east).backups().schedule("a", _ -> schedule, reply));
     three.pass(10);
     var old =

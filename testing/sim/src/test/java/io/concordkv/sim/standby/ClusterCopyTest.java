@@ -10,6 +10,7 @@ import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.RestoreDestination;
 import io.concordkv.backup.journal.RestoreDestination.Scope;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.codec.ByteWriter;
@@ -426,7 +427,8 @@ class ClusterCopyTest {
     for (var each :
         List.of(
             Map.entry(
-                new ClusterCatalog(1, 1, good.featureLevel() + 100, good.keyspaces()),
+                new ClusterCatalog(
+                    1, 1, good.featureLevel() + 100, good.keyspaces(), SourceIdentity.UNKNOWN),
                 "from a newer release"),
             Map.entry(with.apply("A", List.of(range(2, "", ""))), "lower-case letters"),
             Map.entry(with.apply("a", List.of()), layout),

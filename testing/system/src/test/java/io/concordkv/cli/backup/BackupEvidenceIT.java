@@ -7,6 +7,7 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.repository.BackupIndex;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.base.real.RealEnv;
@@ -183,7 +184,12 @@ class BackupEvidenceIT {
       var point = RestorePoint.at(repository, "", RestorePoint.LATEST);
       var hash = point.history().hash(1).orElseThrow();
       for (int keys = 0; keys < 2; keys++) {
-        var writer = ChainWriter.resume(repository, point.backup(), 1000);
+        var writer =
+            ChainWriter.resume(
+                RepositoryClaim.unfenced(repository, () -> 0, false, false),
+                point.backup(),
+                1000,
+                true);
         writer.add(
             new ContentHash(
                 1,

@@ -3,6 +3,7 @@ package io.concordkv.cli.backup;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.repository.ChainWriter;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RepositoryClaim;
@@ -29,8 +30,12 @@ public final class DatedBackups {
         IntStream.of(days).mapToLong(day -> nowMillis + Duration.ofDays(day).toMillis()).toArray();
     var writer =
         ChainWriter.create(
-            RepositoryClaim.first(repository, true), 1000, true, List.of(), times[0]);
-    writer.catalog(new ClusterCatalog(1, 1, 1, List.of()));
+            RepositoryClaim.unfenced(repository, () -> 0, true, false),
+            1000,
+            true,
+            List.of(),
+            times[0]);
+    writer.catalog(new ClusterCatalog(1, 1, 1, List.of(), SourceIdentity.UNKNOWN));
     writer.append(
         new ShardItems(
             1,
