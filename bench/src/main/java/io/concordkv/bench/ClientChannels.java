@@ -43,7 +43,7 @@ public final class ClientChannels implements AutoCloseable {
   private final List<ManagedChannel> channels = new ArrayList<>();
 
   /// @param tls gives the context for the host of an `https` endpoint
-  /// @param token identifies a user; empty: none
+  /// @param token identifies a user, or is empty for calls without one
   ClientChannels(List<URI> endpoints, int clients, Function<String, SslContext> tls, String token) {
     var contexts = new HashMap<String, SslContext>();
     group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
@@ -126,7 +126,7 @@ public final class ClientChannels implements AutoCloseable {
     return get(number);
   }
 
-  /// As [#get], for calls to a keyspace.
+  /// Returns the channel of a client, whose calls select `keyspace`.
   public Channel in(String keyspace, int number) {
     var header = new Metadata();
     header.put(KEYSPACE, keyspace);

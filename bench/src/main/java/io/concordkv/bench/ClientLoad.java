@@ -8,7 +8,7 @@ public interface ClientLoad {
   /// Stops further requests.
   void stop();
 
-  /// Whether all pending requests have been answered after [#stop()].
+  /// Whether all pending requests have got their responses after [#stop()].
   boolean idle();
 
   /// Removes what the load has created besides keys. Blocks, so call it on another thread.

@@ -86,8 +86,8 @@ public enum ClientWorkload {
     };
   }
 
-  /// Writes every key and looks whether requests are answered as they should be, since the loads do
-  /// not look at responses.
+  /// Writes every key and checks that the responses are right, since the loads do not look at
+  /// responses.
   static void prepare(ClientChannels channels, String prefix) {
     var kv = KVGrpc.newBlockingStub((Channel) channels.get(0));
     for (int number = 0; number < KEYS; ) {

@@ -32,7 +32,8 @@ public record ClosedLoop(List<Long> nanos, double seconds) {
     return new ClosedLoop(nanos.stream().sorted().toList(), (System.nanoTime() - start) / 1e9);
   }
 
-  /// As [#run], but throws the first exception of an operation.
+  /// Runs `operation` with the number of the client for `seconds`, and throws the first exception
+  /// of an operation.
   private static ClosedLoop runOrFail(int clients, double seconds, IntConsumer operation) {
     var failure = new AtomicReference<RuntimeException>();
     var result =

@@ -60,7 +60,8 @@ public final class ClusterBench {
     }
   }
 
-  /// As [#refuseOurselves(BenchmarkSettings, Path)], for the program `etcd`.
+  /// Fails if the program `etcd` is missing or is ConcordKV, since a comparison with ourselves
+  /// would flatter.
   static void refuseOurselves(Path etcd, Path root) throws IOException {
     if (!Files.isExecutable(etcd)) {
       throw new IllegalArgumentException("ETCD=" + etcd + " is not a program");

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 final class ExistingCluster implements MeasuredCluster {
   private static final int CALL_SECONDS = 30;
 
-  /// @param user `NAME:PASSWORD`; empty: none
+  /// @param user `NAME:PASSWORD`, or empty for calls without a login
   record Address(String name, List<URI> endpoints, TlsSettings tls, String user) {
     /// Reads the variables whose names start with `stem`. Empty without endpoints.
     static Optional<Address> from(Map<String, String> environment, String name, String stem) {

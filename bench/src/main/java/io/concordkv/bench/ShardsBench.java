@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 ///
 /// Environment variables: MEMBERS (9 in the end), SHARE (14 percent of a core), SECONDS_PER (15
 /// seconds for each figure), PREPARE (6 seconds of each load before, without the limit), WORKLOADS
-/// (the rows; all if empty), COUNT (64 shards for snapshots; 0: none), BEFORE (the `bin/etcd` of
-/// another build, to measure instead of this one), BENCH_DIR.
+/// (the rows; all if empty), COUNT (64 shards for snapshots; 0 skips them), BEFORE (the `bin/etcd`
+/// of another build, to measure instead of this one), BENCH_DIR.
 public final class ShardsBench {
   private static final int REPLICAS = 3;
   private static final int SHARDS_PER_MEMBER = 4;

@@ -52,7 +52,7 @@ final class SnapshotLoad {
 
   /// Returns the puts.
   ///
-  /// @param snapshots gets the snapshots; null: none are taken
+  /// @param snapshots gets the snapshots, or is null if none are taken
   private ClosedLoop turn(double seconds, @Nullable List<ClosedLoop> snapshots) {
     var transfers = ClosedLoop.start(TRANSFER_CLIENTS, seconds, this::transfer);
     var puts = ClosedLoop.start(1, seconds, () -> client.kv().put("other/" + anyNumber(), ""));

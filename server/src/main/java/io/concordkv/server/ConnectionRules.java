@@ -9,8 +9,10 @@ import java.time.Duration;
 /// @param maxStreams limit of concurrent calls
 /// @param shortestPing minimum interval between pings of a client; a client that pings more often
 ///   is disconnected
-/// @param pingInterval silence of the client after which the server sends a ping; 0: never
-/// @param pingTimeout time that the client has to respond to a ping; 0: the server sends no pings
+/// @param pingInterval the silence of the client after which the server sends a ping, or 0 for
+///   never
+/// @param pingTimeout the time that the client has to respond to a ping, or 0 if the server sends
+///   no pings
 public record ConnectionRules(
     int maxStreams, Duration shortestPing, Duration pingInterval, Duration pingTimeout) {
   public static final ConnectionRules DEFAULT =

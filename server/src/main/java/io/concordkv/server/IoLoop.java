@@ -119,7 +119,8 @@ public final class IoLoop implements Scheduler, AutoCloseable {
     return open(1, fatal);
   }
 
-  /// As [#open(Consumer)], with `threads` threads.
+  /// Starts `threads` threads. An exception that escapes a posted task goes to `fatal`, which must
+  /// end the node.
   public static IoLoop open(int threads, Consumer<Throwable> fatal) {
     Check.that(threads > 0, "a loop needs a thread");
     return new IoLoop(threads, fatal);

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param methods for gRPC calls
 /// @param http for HTTP requests
-/// @param passing as `methods`, for requests that are encoded and answers that are messages; null
-///   if this node serves the keyspace
-/// @param streams null: another node serves the keyspace, or none
+/// @param passing the methods for encoded requests with responses as messages, or null if this node
+///   serves the keyspace
+/// @param streams the streams of the keyspace, or null unless this node serves it
 record KeyspaceHandlers(
     LocalMethods methods,
     HttpFront http,

@@ -5,10 +5,10 @@ import java.net.SocketAddress;
 
 /// An address that a server listens at.
 ///
-/// @param address an IP address and a port (0: any free port), or a Unix socket
+/// @param address an IP address and a port, or a Unix socket. The port 0 stands for any free one
 /// @param plain whether it accepts connections without TLS
 /// @param secure whether it accepts connections with TLS
-/// @param keyspace the keyspace that calls at this address select; empty: none
+/// @param keyspace the keyspace that calls at this address select, or empty for none
 public record ListenAddress(SocketAddress address, boolean plain, boolean secure, String keyspace) {
   public ListenAddress {
     Check.that(plain || secure, "an address accepts one kind of connections or both");

@@ -50,7 +50,7 @@ final class OnePort {
 
   /// Returns the first handler of a connection.
   ///
-  /// @param grpc null: the port serves only HTTP
+  /// @param grpc the gRPC service, or null if the port serves only HTTP
   /// @param listen tells whether the port has TLS
   /// @param tls certificates of a secure port
   static ChannelHandler open(

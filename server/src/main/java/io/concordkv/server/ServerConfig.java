@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// @param slowCalls the calls that the log reports as slow
 /// @param settings all settings that the server was started with, for display
 /// @param plugins the plugins that validators may name
-/// @param tracing the export of traces; null: none
+/// @param tracing the export of traces, or null if there is none
 /// @param memberTls the TLS of connections to other members and clusters
 public record ServerConfig(
     List<ListenAddress> listen,

@@ -5,7 +5,8 @@ import com.google.protobuf.TextFormat;
 
 /// One generated request.
 ///
-/// @param user whose token the request carries; empty: none; unknown names: an invalid token
+/// @param user the user whose token the request carries, or empty for no token. An unknown name
+///   gives an invalid token
 record GeneratedRequest(ApiMethod method, DynamicMessage message, String user) {
   @Override
   public String toString() {

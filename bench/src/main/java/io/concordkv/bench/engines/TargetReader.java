@@ -11,7 +11,8 @@ interface TargetReader extends AutoCloseable {
   /// cannot eliminate a read: the length of each key plus the first byte of its value.
   long scan(Bytes from, int limit);
 
-  /// As [#scan], in descending order from the last pair.
+  /// Reads up to `limit` pairs in descending order from the last one, and returns the same sum as
+  /// [#scan].
   long scanBack(int limit);
 
   @Override

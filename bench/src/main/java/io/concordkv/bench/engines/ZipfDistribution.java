@@ -10,7 +10,8 @@ final class ZipfDistribution {
   private final double[] upTo;
   private final RandomGenerator random;
 
-  /// @param theta skew; 0: uniform, larger values favour small numbers
+  /// @param theta the skew. With 0 the distribution is uniform, and larger values favour small
+  ///   numbers
   ZipfDistribution(int count, double theta, RandomGenerator random) {
     upTo = new double[count];
     this.random = random;

@@ -60,7 +60,8 @@ final class KubernetesRun {
             500);
   }
 
-  /// @param minutes the length of a steady load in place of the phases with lists; 0: none
+  /// @param minutes the length of a steady load in place of the phases with lists, or 0 to run
+  ///   those phases
   void run(int minutes) {
     report.accept("empty start: CPU s", ServerCpu.micros(cluster.processIds()) / 1e6);
     phase(

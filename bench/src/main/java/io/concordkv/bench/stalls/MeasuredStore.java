@@ -136,7 +136,8 @@ final class MeasuredStore implements AutoCloseable {
     watch(List.of(watch.build()));
   }
 
-  /// Creates a watch for each of the first `size` keys, from a revision on; 0: from now on.
+  /// Creates a watch for each of the first `size` keys, from `revision` on, or from now on if that
+  /// is 0.
   ClientWatches watchKeys(String prefix, int size, long revision) {
     var watch = WatchCreateRequest.newBuilder().setStartRevision(revision);
     return watch(

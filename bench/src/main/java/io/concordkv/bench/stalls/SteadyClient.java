@@ -37,7 +37,7 @@ public final class SteadyClient implements AutoCloseable {
     channels.run(load::start);
   }
 
-  /// The latencies since the last call, of the requests that were answered.
+  /// The latencies since the last call, of the requests that got a response.
   public SteadyLatencies take() {
     return channels.ask(() -> {
       var taken = SteadyLatencies.of(tally.nanos(), tally.errors());

@@ -7,7 +7,8 @@ import io.concordkv.member.text.ByteText;
 
 /// The keys of a permission.
 ///
-/// @param end exclusive end; empty: the single key; one zero byte: all keys from `key` on
+/// @param end the exclusive end. It is empty for a single key, and one zero byte for all keys from
+///   `key` on
 record PermissionRange(ByteString key, ByteString end) {
   private static final ByteString OPEN = ByteString.copyFrom(new byte[1]);
 

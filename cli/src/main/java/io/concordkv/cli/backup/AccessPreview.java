@@ -46,7 +46,7 @@ final class AccessPreview {
 
   /// Reads the saved users.
   ///
-  /// @param original the saved name of a single keyspace; empty: all keyspaces are restored
+  /// @param original the saved name of a single keyspace, or empty if all keyspaces are restored
   AccessPreview(
       Repository repository,
       RestorePoint point,

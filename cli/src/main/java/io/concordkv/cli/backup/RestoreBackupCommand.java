@@ -119,7 +119,7 @@ final class RestoreBackupCommand extends OfRepository {
         found);
   }
 
-  /// Why the cluster would refuse the restore of a dry run; empty: no known reason.
+  /// Why the cluster would refuse the restore of a dry run, or empty if no reason is known.
   private String obstacle = "";
 
   @Override

@@ -14,7 +14,7 @@ final class RestoreObstacle {
 
   private RestoreObstacle() {}
 
-  /// The reason why a new restore cannot start, with the next step; empty: there is none.
+  /// The reason why a new restore cannot start, with the next step, or empty if it can start.
   ///
   /// @param name that of a single keyspace after the restore
   static Optional<String> find(

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// The plan of a restore command. A repeated command continues the stored one, although the
 /// repository has grown and `-15m` has moved.
 ///
-/// @param stored the plan for which the cluster waits; null: none
+/// @param stored the plan for which the cluster waits, or null if it waits for none
 /// @param options the typed options that select the state and the target
 record RestorePlans(RestoreDestination.@Nullable Plan stored, List<String> options) {
   static RestorePlans of(BackupStatusResponse status, @Nullable Object... options) {
@@ -34,7 +34,7 @@ record RestorePlans(RestoreDestination.@Nullable Plan stored, List<String> optio
     return stored == null ? null : RestoreRequest.ofPlanId(stored.id());
   }
 
-  /// The request of an earlier command with the same options; null: none waits.
+  /// The request of an earlier command with the same options, or null if none waits.
   @Nullable RestoreRequest interrupted() {
     var request = request();
     return request != null && request.options().equals(digest(options)) ? request : null;
@@ -44,7 +44,7 @@ record RestorePlans(RestoreDestination.@Nullable Plan stored, List<String> optio
   /// before that time, which the restore then appends.
   ///
   /// @param plain the plan without a request
-  /// @param revision null: the time selects the state
+  /// @param revision the revision to restore, or null if the time selects the state
   /// @param highestPosition the highest position in the repository, whose history clients may know
   RestoreDestination.Plan plan(
       RestorePoint point,

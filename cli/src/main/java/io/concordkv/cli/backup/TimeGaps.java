@@ -15,7 +15,7 @@ final class TimeGaps {
   /// The reason why writes may be missing, with the restorable times around them.
   ///
   /// @param point the state that the repository has for `millis`
-  /// @param keyspace empty: all
+  /// @param keyspace the name of one keyspace, or empty for all
   static Optional<String> find(
       Repository repository, RestorePoint point, String keyspace, long millis) {
     var gap = keyspace.isEmpty() ? point.gap() : point.gap(keyspace);
@@ -61,7 +61,8 @@ final class TimeGaps {
         .or(() -> ClockDoubts.of(point, System.currentTimeMillis()));
   }
 
-  /// Names the first backup that starts between `millis` and the current time; empty: none.
+  /// Names the first backup that starts between `millis` and the current time, or is empty if none
+  /// does.
   private static String nextStart(Repository repository, long millis) {
     return BackupOrder.of(repository)
         .startAfter(millis)

@@ -25,7 +25,7 @@ abstract class ListCommand extends ClientCommand {
       description = "Print at most this many rows (0: all)")
   private int limit;
 
-  /// The size of the next page; 0: the list is long enough.
+  /// The size of the next page, or 0 if the list is long enough.
   final int wanted(int rows) {
     if (limit < 0) {
       throw badArguments("--limit must be 0 or more");

@@ -9,7 +9,8 @@ import java.util.List;
 
 /// A key range as the API encodes it.
 ///
-/// @param end exclusive end; empty: the single key; one zero byte: all keys from `key` on
+/// @param end the exclusive end. It is empty for a single key, and one zero byte for all keys from
+///   `key` on
 public record EncodedRange(ByteString key, ByteString end) {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 

@@ -199,8 +199,8 @@ public final class GlobalOptions {
         : ClientDefaults.ofProgram().endpoints(environment).orElse(DEFAULT_ENDPOINTS);
   }
 
-  /// As [#first], for an option whose default would be other data. etcdctl's variables may be
-  /// empty.
+  /// Returns the flag or variable of an option whose default would select other data. It fails if
+  /// `CONCORD_name` is empty; etcdctl's variables may be empty.
   private static String selection(
       Map<String, String> environment, @Nullable String flag, String name) {
     if (flag == null && "".equals(environment.get("CONCORD_" + name))) {
@@ -236,7 +236,7 @@ public final class GlobalOptions {
 
   /// Returns the credentials for `name`, `name:password`, or a name with a separate password.
   ///
-  /// @param user empty: no user
+  /// @param user is empty for calls without a login
   /// @param question asks for the password of a user if none is given
   public static Credentials credentials(
       String user, String password, UnaryOperator<String> question) {

@@ -22,7 +22,7 @@ public final class IdempotencyOption {
     return key == null ? client.kv() : keyed(key, client.kv()::withIdempotencyKey);
   }
 
-  /// As [#kv], for a commit.
+  /// Returns the calls for the commit of the command, with the idempotency key if one is given.
   public RawStoreCalls store(ConcordClient client) {
     var store = client.internal().store();
     return key == null ? store : keyed(key, store::withIdempotencyKey);

@@ -13,7 +13,7 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 /// Settings of the command line from the files of the checkout or the installation: `config.env`,
 /// then `conf/config.yaml`. Flags and the variables `CONCORD_…` and `ETCDCTL_…` take precedence.
 ///
-/// @param home directory with the files; empty: there is none
+/// @param home the directory with the files, or empty if there is none
 public record ClientDefaults(Optional<Path> home) {
   private static final String KEY = "endpoints";
 

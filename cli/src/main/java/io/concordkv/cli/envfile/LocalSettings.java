@@ -36,7 +36,7 @@ public final class LocalSettings {
   private LocalSettings() {}
 
   /// @param flags values by flag name, without dashes
-  /// @param file empty: no file
+  /// @param file the file with further settings, or empty if there is none
   /// @throws ConfigException with origin, cause and remedy
   public static LocalSettings of(
       Map<String, String> flags, Map<String, String> environment, Optional<Path> file) {

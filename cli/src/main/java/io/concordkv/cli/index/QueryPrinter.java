@@ -34,7 +34,7 @@ final class QueryPrinter {
   /// The header of CSV, until the first row or the end. So a refused query prints nothing.
   private List<String> header = List.of();
 
-  /// @param format null: CSV
+  /// @param format the output format, or null for CSV
   QueryPrinter(ResultOutput out, @Nullable OutputFormat format) {
     if (format == OutputFormat.FIELDS) {
       throw format.unsupported();

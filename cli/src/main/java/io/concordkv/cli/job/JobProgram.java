@@ -41,7 +41,7 @@ public final class JobProgram {
     return start(out, words, variables, null);
   }
 
-  /// @param started receives the program as a [Process]; null: the caller needs none
+  /// @param started receives the program as a [Process], or is null if the caller needs none
   public static JobProgram start(
       ResultOutput out,
       List<String> words,

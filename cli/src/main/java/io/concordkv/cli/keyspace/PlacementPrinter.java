@@ -95,7 +95,7 @@ record PlacementPrinter(ResultOutput out, OutputFormat format) {
         .raw("WantedCopies", shard.getWantedCopies());
   }
 
-  /// Empty if the member that responded runs an older release, which does not count.
+  /// Returns the text for the copies of a shard, which is empty if the wanted number is unknown.
   static String copies(int present, int wanted) {
     return wanted == 0 ? "" : present + " of " + wanted;
   }

@@ -58,7 +58,7 @@ public final class TenantOptions {
     return rootPassword != null;
   }
 
-  /// Returns the new password of the keyspace's root; null: the option is not given.
+  /// Returns the new password of the keyspace's root, or null if the option is not given.
   @Nullable String rootPassword(CommandSession session, String keyspace) {
     if (rootPassword == null) {
       return null;

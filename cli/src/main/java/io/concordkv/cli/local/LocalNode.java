@@ -82,7 +82,7 @@ record LocalNode(String name, String host, int port, int peerPort, long pid, Ins
     return "%s %d %d %s %d %s".formatted(name, port, pid, started, peerPort, host);
   }
 
-  /// Parses a line. Those of earlier releases have four words.
+  /// Parses a line. One that was stored by a build before 1.0.0 may have only four words.
   static LocalNode parse(String line) {
     var words = line.split(" ");
     int port = Integer.parseInt(words[1]);

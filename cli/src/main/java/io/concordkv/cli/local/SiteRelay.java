@@ -32,7 +32,7 @@ public final class SiteRelay implements AutoCloseable {
   private final Set<Closeable> open = ConcurrentHashMap.newKeySet();
   private volatile Set<String> cut = Set.of();
 
-  /// @param bytes empty: the end of the stream
+  /// @param bytes are empty at the end of the stream
   @SuppressWarnings("ArrayRecordComponent") // Chunks are never compared.
   private record Chunk(byte[] bytes, long dueNanos) {}
 

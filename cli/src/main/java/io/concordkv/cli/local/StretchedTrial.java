@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 
 /// The datacenters of a local cluster: three with data, or two and a witness as the last node.
 ///
-/// @param routes the way to the peer port of each node; empty: the cluster has no datacenters
+/// @param routes the way to the peer port of each node, or empty if the cluster has no datacenters
 record StretchedTrial(List<TrialLinks.Route> routes) {
   static final String TOKEN = "local";
   static final List<String> SITES = List.of("east", "west", "north");
@@ -79,7 +79,8 @@ record StretchedTrial(List<TrialLinks.Route> routes) {
     return flags;
   }
 
-  /// Makes the witness a member, unless it is one. False: the cluster is not ready for it.
+  /// Makes the witness a member, unless it is one. Returns false if the cluster is not ready for
+  /// it.
   boolean admit(LocalNode witness, ConcordClient client) {
     try {
       if (client.cluster().members(true).getMembersList().stream()

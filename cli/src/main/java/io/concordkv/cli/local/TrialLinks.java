@@ -27,7 +27,7 @@ final class TrialLinks {
   /// A port of the relay.
   ///
   /// @param target the port of a node in `site`
-  /// @param member the id of that node; 0: it stands for all callers with an unknown id
+  /// @param member the id of that node, or 0 for all callers with an unknown id
   record Route(int port, int target, String site, long member) {
     String line() {
       return port + " " + target + " " + site + " " + member;

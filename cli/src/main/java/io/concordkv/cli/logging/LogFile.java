@@ -21,7 +21,7 @@ final class LogFile implements LogOutput.Target {
   private FileOutputStream file;
   private long sizeBytes;
 
-  /// @param rotation null: the file grows
+  /// @param rotation the rule for replacing the file, or null if it grows without a limit
   /// @param background deletes and compresses rotated files
   LogFile(Path path, @Nullable LogRotation rotation, Clock clock, Executor background)
       throws IOException {

@@ -32,7 +32,7 @@ final class ChangeStream implements AutoCloseable {
   private long pendingBytes;
   private long next;
 
-  /// @param revision first revision to deliver; 0: the next change
+  /// @param revision the first revision to deliver, or 0 to start with the next change
   ChangeStream(PatientClient source, KeySpan span, long revision) {
     stream = new EventStream(source.client(), span, revision, true, true);
     next = stream.next();

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A write to one key of the target.
 ///
-/// @param value null: the key is deleted
-/// @param lease 0: none
+/// @param value the new value, or null if the key is deleted
+/// @param lease the key's lease, or 0 if it has none
 record KeyChange(ByteString key, @Nullable ByteString value, long lease) {
   /// Size of the other fields of a message, with a margin.
   private static final int OVERHEAD_BYTES = 32;

@@ -16,7 +16,7 @@ final class KeyComparison {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /// Returns the lease that a key of the source has in the target; 0: none.
+  /// Returns the lease that a key of the source has in the target, or 0 for none.
   interface Leases {
     long inTarget(long lease) throws InterruptedException;
   }
@@ -25,7 +25,7 @@ final class KeyComparison {
   /// @param values number of the differences in keys or values; the others are in leases only
   /// @param keys number of the keys of the source
   /// @param revision revision at which the source was read
-  /// @param next start of the next page; null: this was the last one
+  /// @param next the start of the next page, or null if this is the last one
   record Page(
       List<KeyChange> changes, long values, long keys, long revision, @Nullable ByteString next) {}
 
@@ -43,7 +43,7 @@ final class KeyComparison {
 
   /// Compares a page.
   ///
-  /// @param revision of the source; 0: the latest
+  /// @param revision the revision of the source, or 0 for the latest
   Page compare(ByteString from, ByteString end, long revision, Leases leases)
       throws InterruptedException {
     var page = source.read(from, end, revision);

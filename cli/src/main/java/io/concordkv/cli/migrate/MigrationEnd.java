@@ -69,7 +69,8 @@ record MigrationEnd(
     }
   }
 
-  /// Null: they are not copied, or this user may not read them.
+  /// Returns the listing of the users, or null if they are not copied or this user may not read
+  /// them.
   private @Nullable UserListing users() throws InterruptedException {
     try {
       return span.prefix().isEmpty() ? source.call(UserListing::of) : null;

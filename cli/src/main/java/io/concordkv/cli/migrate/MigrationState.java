@@ -19,7 +19,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// @param run random number of the run that wrote this state
 /// @param write number of the write within the run
 /// @param source id of the source cluster
-/// @param history id of the history of the source; empty: it names none
+/// @param history the id of the source's history, or empty if the source names none
 /// @param prefix prefix of the copied keys
 /// @param next first key that is not copied; without meaning after the phase COPYING
 /// @param revision first revision of the source whose changes the target may lack

@@ -34,7 +34,7 @@ final class MigrationTarget {
   private final long run = ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
   private long writes;
 
-  /// Revision at which the state was written; 0: there is none.
+  /// The revision at which the state was written, or 0 if there is no state.
   private long recordRevision;
 
   /// Attempts to stop another run, which stores its state up to ten times a second.
@@ -48,7 +48,7 @@ final class MigrationTarget {
     this.cluster = cluster;
   }
 
-  /// Reads the state of an earlier run. Empty: there is no migration into this cluster.
+  /// Returns the state of an earlier run, or empty if there is no migration into this cluster.
   Optional<MigrationState> load() throws InterruptedException {
     var record = record();
     recordRevision = record.map(KeyValue::getModRevision).orElse(0L);

@@ -15,14 +15,14 @@ final class PageReader {
   private long nextNanos = System.nanoTime();
 
   /// @param largestValue in bytes
-  /// @param bytesPerSecond 0: no limit
+  /// @param bytesPerSecond the limit of the read rate, or 0 for no limit
   PageReader(PatientClient cluster, long largestValue, long bytesPerSecond) {
     this.cluster = cluster;
     this.bytesPerSecond = bytesPerSecond;
     size = new PageSize(largestValue);
   }
 
-  /// @param revision 0: the latest
+  /// @param revision the revision to read, or 0 for the latest
   RangeResponse read(ByteString from, ByteString end, long revision) throws InterruptedException {
     var request =
         RangeRequest.newBuilder()

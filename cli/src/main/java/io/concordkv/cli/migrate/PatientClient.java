@@ -51,7 +51,7 @@ final class PatientClient implements AutoCloseable {
     return options.endpoints().stream().map(Endpoint::toString).collect(Collectors.joining(","));
   }
 
-  /// The selected keyspace; empty: that of the endpoints.
+  /// The selected keyspace, or empty if the endpoints select it.
   String keyspace() {
     return options.keyspace();
   }

@@ -57,7 +57,7 @@ final class QuietPeriod {
     return System.nanoTime() - sinceNanos >= required.toNanos();
   }
 
-  /// The key of the last write; empty: there was none.
+  /// The key of the last write, or empty if there was none.
   ByteString lastKey() {
     return lastKey;
   }

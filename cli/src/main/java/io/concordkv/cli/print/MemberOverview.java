@@ -18,8 +18,8 @@ public final class MemberOverview {
 
   /// A member.
   ///
-  /// @param endpoint empty: it has never started
-  /// @param status null: it did not respond
+  /// @param endpoint the member's endpoint, or empty if it has never started
+  /// @param status the member's status, or null if it did not respond
   public record Row(String name, String endpoint, @Nullable StatusResponse status) {}
 
   private MemberOverview() {}

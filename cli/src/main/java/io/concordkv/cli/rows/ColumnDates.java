@@ -78,7 +78,7 @@ final class ColumnDates {
     return readings.cells;
   }
 
-  /// False: the cells may as well be versions or identifiers.
+  /// Whether the cells are dates. If not, they may as well be versions or identifiers.
   boolean areDates() {
     return 2 * doubtful <= readings.cells;
   }
@@ -119,7 +119,7 @@ final class ColumnDates {
     return null;
   }
 
-  /// Returns the cell in ISO 8601. Null: it is no date in the order of the column.
+  /// Returns the cell in ISO 8601, or null if it is no date in the order of the column.
   ///
   /// @throws RefusedRow if the clocks of `--time-zone` skip or repeat its time
   @Nullable String value(String cell) {

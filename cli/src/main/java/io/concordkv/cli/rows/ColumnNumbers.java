@@ -172,7 +172,7 @@ final class ColumnNumbers {
             example.cell(), point ? "point" : "comma", NumberCells.literal(example.cell(), point));
   }
 
-  /// Null: the cell is no number with the mark of the column.
+  /// Returns the cell as a number, or null if it is none with the decimal mark of the column.
   @Nullable JsonNode value(String cell) {
     var literal = NumberCells.literal(cell, point);
     return literal == null ? null : LiteralNumber.node(literal);

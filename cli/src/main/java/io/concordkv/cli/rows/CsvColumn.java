@@ -173,7 +173,7 @@ final class CsvColumn {
 
   /// Remembers whether the text of an accepted cell has changed.
   ///
-  /// @param stored null: the row has no such field
+  /// @param stored the stored field, or null if the row has no such field
   void noteStored(String raw, @Nullable JsonNode stored) {
     if (converted) {
       return;
@@ -185,7 +185,7 @@ final class CsvColumn {
     }
   }
 
-  /// Null: all cells have kept their text.
+  /// Describes how the stored cells differ from their text, or returns null if all have kept it.
   @Nullable String change() {
     return example == null ? null : "Changed in the column " + name + ": " + example;
   }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// columns and is no title. The reading that fits the most rows wins. A single column fits every
 /// file, so it comes last.
 ///
-/// @param line 0: the names come from an option
+/// @param line the line of the header, or 0 if the names come from an option
 /// @param names an empty one stands for a column without a name
 record CsvHeader(char separator, long line, List<String> names) {
   private static final int SAMPLE_ROWS = 100;
@@ -35,7 +35,7 @@ record CsvHeader(char separator, long line, List<String> names) {
           "(?i)(\\w+[ _])?(id|name)|title|date|e-?mail|city|country|region|product|category|description|status");
 
   /// @param score the rows that fit, minus the others
-  /// @param certain false: the header may be data, and a row above it the header
+  /// @param certain is false if the header may be data, and a row above it the header
   private record Reading(CsvHeader header, int score, boolean certain) {}
 
   private static final Comparator<Reading> QUALITY =

@@ -167,7 +167,7 @@ final class DateCells {
     return !beginsWithYear() && third.length() == 2;
   }
 
-  /// Returns the date and time of the cell. Null: they do not exist in this reading.
+  /// Returns the date and time of the cell, or null if they do not exist in this reading.
   ///
   /// @param dayFirst the reading of `01/02/2026`
   @Nullable LocalDateTime local(boolean dayFirst) {
@@ -182,7 +182,7 @@ final class DateCells {
     }
   }
 
-  /// Null: the cell names none.
+  /// Returns the offset from UTC, or null if the cell names none.
   @Nullable ZoneOffset offset() {
     var offset = parts.group("utc") == null ? parts.group("offset") : "Z";
     return offset == null ? null : ZoneOffset.of(offset);

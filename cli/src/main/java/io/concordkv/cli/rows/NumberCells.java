@@ -31,8 +31,8 @@ final class NumberCells {
     return literal(cell, true) != null || literal(cell, false) != null;
   }
 
-  /// Returns the number in the syntax of JSON, with its digits but without leading zeros. Null: the
-  /// cell is no number with this decimal mark.
+  /// Returns the number in the syntax of JSON, with its digits but without leading zeros. Returns
+  /// null if the cell is no number with this decimal mark.
   static @Nullable String literal(String cell, boolean point) {
     var parts = (point ? WITH_POINT : WITH_COMMA).matcher(cell);
     if (cell.length() > MAX_CHARACTERS || !parts.matches()) {

@@ -22,7 +22,8 @@ public final class RowFields {
 
   private RowFields() {}
 
-  /// Finds a field by its name, or by a path such as `address.city`. Null: it is missing or null.
+  /// Finds a field by its name, or by a path such as `address.city`. Returns null if it is missing
+  /// or null.
   public static @Nullable JsonNode find(JsonNode row, String path) {
     var found = row.get(path);
     if (found == null) {
@@ -41,7 +42,7 @@ public final class RowFields {
     return found == null || found.isNull() ? null : found;
   }
 
-  /// As [#find], as text.
+  /// Returns the text of the field at `path`, or throws [RefusedRow] if the row lacks it.
   ///
   /// @throws RefusedRow if the field is missing
   public static String require(JsonNode row, String path) {
@@ -52,7 +53,8 @@ public final class RowFields {
     return text(found);
   }
 
-  /// As [#require], but a number of usual size has no exponent. R writes 1700000000 as `1.7e+09`.
+  /// Returns the text of a required field, in which a number of usual size has no exponent. R
+  /// writes 1700000000 as `1.7e+09`.
   public static String requirePlain(JsonNode row, String path) {
     var found = find(row, path);
     return found != null

@@ -151,7 +151,7 @@ public final class RowFile implements AutoCloseable {
     }
   }
 
-  /// As [#check], until `receiver` returns false.
+  /// Shows the rows to `receiver` until it returns false, and reports nothing.
   public void checkWhile(Predicate<FileRow> receiver) throws IOException {
     try {
       check((_, row) -> {

@@ -31,8 +31,8 @@ public final class TypedTimes {
 
   private TypedTimes() {}
 
-  /// Reads `now`, `-7d`, `now-7d`, `1 minute ago`, a time with its zone, or as [#sinceEpoch].
-  /// Returns milliseconds since 1970; null: the text is none of these.
+  /// Reads `now`, `-7d`, `now-7d`, `1 minute ago`, a time with its zone, or a number for
+  /// [#sinceEpoch]. Returns milliseconds since 1970, or null if the text is none of these.
   ///
   /// @param now its zone decides among zones with the same name
   /// @throws IllegalArgumentException with advice, for a bad period or zone
@@ -61,7 +61,8 @@ public final class TypedTimes {
     }
   }
 
-  /// Reads seconds or milliseconds since 1970, as milliseconds. Null: the text is neither.
+  /// Reads seconds or milliseconds since 1970, as milliseconds. Returns null if the text is
+  /// neither.
   public static @Nullable Long sinceEpoch(String text) {
     var epoch = EPOCH.matcher(text);
     if (!epoch.matches()) {

@@ -84,9 +84,10 @@ final class SeriesTimes {
         ExitCode.BAD_ARGUMENTS, option + "=" + text + " is not a time: " + advice);
   }
 
-  /// Reads a date, a time, or seconds or milliseconds since 1970. Null: the text is none of these.
+  /// Reads a date, a time, or seconds or milliseconds since 1970. Returns null if the text is none
+  /// of these.
   ///
-  /// @param format null: a number must have only one likely meaning
+  /// @param format the meaning of a number, or null if a number must have only one likely meaning
   static @Nullable Long absolute(String text, RowOptions options, @Nullable NumberFormat format) {
     if (format != null && format != NumberFormat.DIGITS && NUMBER.matcher(text).matches()) {
       return new BigDecimal(text)

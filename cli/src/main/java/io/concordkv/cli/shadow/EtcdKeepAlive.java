@@ -47,7 +47,7 @@ final class EtcdKeepAlive {
     dueNanos.remove(id);
   }
 
-  /// As [#reschedule], for the leases that another replicator may have replaced.
+  /// Makes all leases due, because another replicator may have replaced them.
   void rescheduleAll() {
     dueNanos.clear();
   }

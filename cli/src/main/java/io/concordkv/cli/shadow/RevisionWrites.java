@@ -179,7 +179,7 @@ final class RevisionWrites {
         + changed.values().stream().mapToLong(Integer::longValue).sum();
   }
 
-  /// The lease whose end may have caused all events; 0: none.
+  /// The lease whose end may have caused all events, or 0 if there is none.
   private long commonLease() throws InterruptedException {
     if (endOfRun(0) != events.size() - 1) {
       return 0;
@@ -220,7 +220,8 @@ final class RevisionWrites {
             bytes(pair.getKey()), bytes(pair.getValue()), pair.getLease(), false, false, false);
   }
 
-  /// As [ShadowCommand#digest].
+  /// Returns the [ShadowCommand#digest] of a change: the checksum of its events without their
+  /// values.
   static int digest(RevisionQueue.Change change) {
     return ShadowCommand.digest(
         change.events().stream().map(RevisionWrites::withoutValue).toList());

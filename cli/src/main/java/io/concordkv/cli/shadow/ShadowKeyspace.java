@@ -120,7 +120,7 @@ final class ShadowKeyspace implements ShadowStore, AutoCloseable {
     return all;
   }
 
-  /// The granted time of a lease in seconds; 0: it does not exist.
+  /// The granted time of a lease in seconds, or 0 if the lease does not exist.
   long leaseTtl(long id) {
     var page = leases(id, 1);
     return page.getIdsCount() == 1 && page.getIds(0) == id ? page.getTtlSeconds(0) : 0;
@@ -137,7 +137,7 @@ final class ShadowKeyspace implements ShadowStore, AutoCloseable {
     return call(client -> client.internal().shadow().leases(request));
   }
 
-  /// As [RevisionReads#read].
+  /// Reads the keyspace at `revision` with [RevisionReads#read], which waits for a lagging member.
   RangeResponse read(RangeRequest.Builder request, long revision) throws InterruptedException {
     return RevisionReads.read(each -> call(client -> client.kv().range(each)), request, revision);
   }

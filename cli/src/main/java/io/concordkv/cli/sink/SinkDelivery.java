@@ -141,7 +141,7 @@ final class SinkDelivery implements AutoCloseable {
     return any;
   }
 
-  /// @param kind null: the plugin does not know the cause
+  /// @param kind the kind of the failure, or null if the plugin does not know the cause
   private record Failure(@Nullable Kind kind, String text, Duration pause) {
     static Failure of(ExecutionException e) {
       var cause = Objects.requireNonNullElse(e.getCause(), e);

@@ -16,7 +16,7 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /// The YAML file that describes a sink.
 ///
-/// @param keyspace empty: that of the command line
+/// @param keyspace the keyspace to deliver, or empty for that of the command line
 /// @param skipsLarge whether to leave out a value that the receiver refuses for its size
 record SinkFile(
     String name,

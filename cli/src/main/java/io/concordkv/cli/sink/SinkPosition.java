@@ -49,7 +49,7 @@ final class SinkPosition {
 
   private String storedReceiver = "";
 
-  /// The stored text and its revision; 0: there is no position.
+  /// The stored text and its revision, which is 0 if there is no position.
   private String text = "";
 
   private long revision;
@@ -82,7 +82,8 @@ final class SinkPosition {
     }
   }
 
-  /// Empty without a position, and if the sink or the cluster was of an older release.
+  /// The history of the position. It is empty without a position, and for one that was stored
+  /// without a history.
   String history() {
     return history;
   }
@@ -139,7 +140,7 @@ final class SinkPosition {
     return reset;
   }
 
-  /// Empty: the sink has not delivered the present keys.
+  /// The stored cursor, or empty if the sink has not delivered the current keys.
   List<WatchPosition> cursor() {
     if (!stored.getRange().equals(range)) {
       throw new CommandFailure(

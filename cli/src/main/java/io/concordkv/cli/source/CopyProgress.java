@@ -21,7 +21,7 @@ public final class CopyProgress {
   private long seenNanos = System.nanoTime();
   private long lastLagNanos;
 
-  /// The revision of the copy; 0: it has no complete data.
+  /// The revision of the copy, or 0 if it has no complete data.
   public synchronized long position() {
     return position;
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class EventStream implements AutoCloseable {
   /// Events of one revision.
   ///
-  /// @param complete false: the next part has further events of this revision
+  /// @param complete is false if the next part has further events of this revision
   public record Part(long revision, List<Event> events, boolean complete) {}
 
   /// @param next the first revision that is not complete with these parts
@@ -21,7 +21,7 @@ public final class EventStream implements AutoCloseable {
 
   private final Watcher watcher;
 
-  /// @param revision the first revision to deliver; 0: the next change
+  /// @param revision the first revision to deliver, or 0 to start with the next change
   /// @param progress whether messages without events report the progress
   /// @param fragments whether the store divides large messages
   public EventStream(
@@ -39,7 +39,7 @@ public final class EventStream implements AutoCloseable {
                     .build());
   }
 
-  /// The first revision that is not completely delivered; 0: no member has started the watch.
+  /// The first revision that is not completely delivered, or 0 if no member has started the watch.
   public long next() {
     return watcher.revision();
   }

@@ -5,7 +5,7 @@ import io.concordkv.client.kv.PrefixRange;
 
 /// The keys of a migration: all keys, or those with a prefix.
 ///
-/// @param prefix empty: all keys
+/// @param prefix the prefix of the keys, or empty for all keys
 /// @param start first key
 /// @param end exclusive end; one zero byte: no end
 public record KeySpan(ByteString prefix, ByteString start, ByteString end) {

@@ -46,7 +46,7 @@ public final class StandbyCommand {
     /// Longer than the longest fence.
     private static final Duration PATIENCE = Duration.ofHours(2);
 
-    /// A client that waits for long commands. Its answering endpoints are those of one cluster.
+    /// A client that waits for long commands. Its responding endpoints are those of one cluster.
     StandbyClient standby() {
       refuse(OutputFormat.FIELDS);
       var given = options().client(session()).withKeyspace("default");

@@ -60,7 +60,7 @@ final class TopScreen implements AutoCloseable {
 
   /// Shows as much of a reading as fits.
   ///
-  /// @param problem why the reading is old; empty: it is new
+  /// @param problem why the reading is old, or empty if it is new
   synchronized void show(TopReading reading, String problem) {
     if (restored) {
       return;

@@ -51,7 +51,7 @@ record EtcdFence(EtcdAccess.Calls etcd, long cluster, long id) {
 
   /// A probe of the fence at one address.
   ///
-  /// @param holds null: the member has not told it
+  /// @param holds whether the member has the fence, or null if it has not told
   record Proof(String address, @Nullable Boolean holds) {}
 
   static List<Proof> probe(ShadowHost host, EtcdAccess etcd, List<String> addresses)

@@ -15,7 +15,8 @@ final class LeaseKeeper implements Runnable {
   /// The last write of a replicator arrives within this time after the keyspace has failed.
   private static final Duration SETTLED = ReplicatorEpoch.TAKEOVER;
 
-  /// As [#SETTLED], for a replicator that has caught up.
+  /// The time within which the last write of a replicator that has caught up arrives after the
+  /// keyspace has failed.
   private static final Duration IDLE = Duration.ofMillis(1500);
 
   private final ShadowHost host;
@@ -37,9 +38,10 @@ final class LeaseKeeper implements Runnable {
   /// The last revision of etcd that a replicator may have written, and whether it is final.
   private long revision;
 
+  /// Whether the last write of a silent replicator must have arrived in etcd.
   private boolean settled;
 
-  /// Why no lease is renewed; empty: they are.
+  /// Why no lease is renewed, or empty if they are renewed.
   private String pause = "";
 
   LeaseKeeper(

@@ -78,7 +78,7 @@ final class OldMembers {
     verified = false;
   }
 
-  /// The results of the last round; empty: there was none.
+  /// The results of the last round, or empty if there was none.
   List<EtcdAccess.Sighting> sightings() {
     return sightings;
   }

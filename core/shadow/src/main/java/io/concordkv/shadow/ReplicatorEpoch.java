@@ -107,7 +107,8 @@ public final class ReplicatorEpoch {
     unmarkedNanos = nanos;
   }
 
-  /// As [ShadowStore#update], with the present figures.
+  /// Lets `change` edit the latest state, and stores the result with the current figures. It runs
+  /// again after a conflict.
   ///
   /// @throws Ended if this epoch is over
   public ShadowStatus update(Predicate<ShadowEdit> change) throws InterruptedException {
@@ -168,7 +169,7 @@ public final class ReplicatorEpoch {
     }
   }
 
-  /// Sets the obstacle of one job; empty: it works again.
+  /// Sets the obstacle of one job. An empty text means that the job works again.
   public void problem(String job, String text) {
     var before = text.isEmpty() ? problems.remove(job) : problems.put(job, job + ": " + text);
     if (text.isEmpty() && before != null) {
@@ -183,7 +184,8 @@ public final class ReplicatorEpoch {
     edit(ShadowReport.Builder::clearWarnings);
   }
 
-  /// Sets the warning about `topic`; empty: there is none. The log gets only its first text.
+  /// Sets the warning about `topic`, or removes it if the text is empty. The log gets only its
+  /// first text.
   public void warning(String topic, String text) {
     edit(report -> {
       if (text.isEmpty()) {

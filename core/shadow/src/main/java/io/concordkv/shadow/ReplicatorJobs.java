@@ -33,7 +33,7 @@ public final class ReplicatorJobs implements AutoCloseable {
     threads.add(host.start(name, () -> loop(name, pause, slowdown, job)));
   }
 
-  /// As [#repeat], but waits briefly for the first run, on which later jobs depend.
+  /// Runs `job` again and again, and waits briefly for its first run, on which later jobs depend.
   void start(String name, Duration pause, Job job) throws InterruptedException {
     var ran = new AtomicBoolean();
     repeat(

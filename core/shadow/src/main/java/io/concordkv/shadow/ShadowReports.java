@@ -71,7 +71,8 @@ public final class ShadowReports {
         .setUsers(withUsers ? report.getEtcdUsers() : "");
   }
 
-  /// Why the store of the clients may lack acknowledged writes; empty: there is no such reason.
+  /// Why the store of the clients may lack acknowledged writes, or empty if there is no such
+  /// reason.
   public static String doubts(ShadowStatus status) {
     var report = upgraded(status);
     var doubts = new ArrayList<String>();

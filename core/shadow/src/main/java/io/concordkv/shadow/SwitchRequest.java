@@ -30,8 +30,9 @@ public final class SwitchRequest {
 
   /// Moves the clients from etcd to the keyspace. Fails once reverse replication has started.
   ///
-  /// @param wait how long to wait for the old etcd to stop; null: the command has no such option
-  /// @param probe as [EtcdAccess#probe], from the machine of the command
+  /// @param wait how long to wait for the old etcd to stop, or null if the command has no such
+  ///   option
+  /// @param probe identifies the server at an address, from the machine of the command
   public void switchOver(@Nullable Duration wait, Function<String, EtcdAccess.Sighting> probe)
       throws InterruptedException {
     var first = operator.current();

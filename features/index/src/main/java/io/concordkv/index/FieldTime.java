@@ -28,12 +28,12 @@ record FieldTime(long millis, boolean local) {
           "(\\d{4})(?:-(\\d\\d)(?:-(\\d\\d)(?:[T ]([\\d:.]{1,40}) ?(Z|[-+][\\d:]{1,9})?)?)?)?",
           Pattern.CASE_INSENSITIVE);
 
-  /// Null: the number is not clearly one of milliseconds.
+  /// Returns the time of a number, or null if it is not clearly one of milliseconds.
   static @Nullable FieldTime ofMillis(String digits) {
     return MILLIS.matcher(digits).matches() ? new FieldTime(Long.parseLong(digits), false) : null;
   }
 
-  /// Null: the text is no time.
+  /// Returns the time of a text, or null if it is no time.
   static @Nullable FieldTime parse(String text) {
     var parts = TIME.matcher(text.strip());
     if (!parts.matches()) {
@@ -55,7 +55,7 @@ record FieldTime(long millis, boolean local) {
     }
   }
 
-  /// @param name empty: UTC
+  /// @param name the name of the zone, or empty for UTC
   static ZoneId zone(String name) {
     return ZoneNames.find(name)
         .orElseThrow(() ->

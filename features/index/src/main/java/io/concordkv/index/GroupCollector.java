@@ -101,7 +101,7 @@ final class GroupCollector extends SimpleCollector
   private final class Keywords extends Source {
     private final SortedSetDocValues stored;
 
-    /// By the ordinal in the segment; 0: not yet looked up.
+    /// The ids by the ordinal in the segment. An entry is 0 until it is looked up.
     private final int[] ids;
 
     Keywords(SortedSetDocValues stored) {

@@ -184,7 +184,7 @@ final class HitOrdering {
         .toByteString();
   }
 
-  /// The counts in a cursor; null: it has none.
+  /// The counts in a cursor, or null if it has none.
   @Nullable WordCounts words(ByteString cursor) {
     try {
       return cursor.isEmpty() || !hasScore()
@@ -200,7 +200,7 @@ final class HitOrdering {
         "after must be the field next of a search with the same order and text, from the same release");
   }
 
-  /// The end of the previous page; null: there is none.
+  /// The end of the previous page, or null if there is none.
   @Nullable FieldDoc after(ByteString cursor) {
     if (cursor.isEmpty()) {
       return null;

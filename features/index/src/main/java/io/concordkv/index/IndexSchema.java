@@ -70,7 +70,7 @@ public final class IndexSchema {
     this.declaration.getFieldsList().forEach(this::add);
   }
 
-  /// These languages change nothing, and members of older releases would refuse their names.
+  /// Removes the names of the built-in languages, because they change nothing.
   private static IndexDeclaration withoutBuiltInLanguages(IndexDeclaration declaration) {
     var plain = declaration.toBuilder();
     for (int i = 0; i < Math.min(plain.getFieldsCount(), MAX_FIELDS); i++) {
@@ -128,7 +128,7 @@ public final class IndexSchema {
     return columns.stream().filter(each -> each.is(IndexField.Type.TEXT)).toList();
   }
 
-  /// The columns at a path with a dot before each name. Null: no column is at or below it.
+  /// The columns at a path with a dot before each name, or null if no column is at or below it.
   @Nullable List<Column> at(String path) {
     return byPath.get(path);
   }

@@ -42,8 +42,8 @@ final class OrderedNumbers {
     return Math.abs(number) > MAX_SMALL;
   }
 
-  /// A `BigDecimal` for a large integer of up to 64 bits, otherwise a `Double`. Null: the text is
-  /// no number.
+  /// A `BigDecimal` for a large integer of up to 64 bits, otherwise a `Double`. Returns null if the
+  /// text is no number.
   static @Nullable Number parse(String given) {
     var text = given.strip();
     double number =

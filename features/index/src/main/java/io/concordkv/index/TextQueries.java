@@ -144,7 +144,7 @@ final class TextQueries extends SimpleQueryParser {
                         : phrase(column, run, false, 0)));
   }
 
-  /// Null: the text has no word.
+  /// Returns the query for `text` in any field, or null if the text has no word.
   private @Nullable Query inAnyField(
       String text, BiFunction<IndexSchema.Column, List<WordAnalyzer.Word>, Query> query) {
     var any = new BooleanQuery.Builder();

@@ -30,7 +30,8 @@ final class WordWeights extends Similarity {
   /// The size of the imagined collection, which gives the average length two decimals.
   private static final long DOCUMENTS = 100;
 
-  /// A word with the weight 1 in that collection.
+  /// A word with a weight of about 1: BM25's inverse frequency of a word in 37 of 100 documents is
+  /// ln(1 + 63.5 / 37.5) = 0.99.
   private static final TermStatistics NEUTRAL = new TermStatistics(new BytesRef(), 37, 37);
 
   private final @Nullable IndexReader reader;
@@ -45,7 +46,7 @@ final class WordWeights extends Similarity {
     long count(IndexReader reader) throws IOException;
   }
 
-  /// @param reader null: all words are equally rare
+  /// @param reader supplies the frequencies of words, or is null if all words are equally rare
   /// @param given replace the counts of the reader. They may be forged
   WordWeights(@Nullable IndexReader reader, @Nullable WordCounts given) {
     this.reader = reader;

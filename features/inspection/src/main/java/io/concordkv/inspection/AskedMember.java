@@ -62,7 +62,7 @@ final class AskedMember<A> extends ClientCall.Listener<A> {
     }
   }
 
-  /// @param question null: the member has no address
+  /// @param question the call to the member, or null if it has no address
   void start(@Nullable ClientCall<byte[], A> question, Metadata headers, MessageLite request) {
     if (question == null) {
       ended.complete(Status.UNAVAILABLE);
@@ -94,7 +94,7 @@ final class AskedMember<A> extends ClientCall.Listener<A> {
     return ended;
   }
 
-  /// Null: the member was silent.
+  /// The member's response, or null if it was silent.
   @Nullable A answer() {
     return ended.join().isOk() && !lacksMemory ? answer : null;
   }

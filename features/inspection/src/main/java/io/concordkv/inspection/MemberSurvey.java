@@ -93,7 +93,7 @@ public final class MemberSurvey {
 
   /// Responds to `call` with the response or the error of one member.
   ///
-  /// @param member 0: this one
+  /// @param member the id of the member to ask, or 0 for this one
   public <A> void askOne(
       long member,
       InspectedKeyspace keyspace,

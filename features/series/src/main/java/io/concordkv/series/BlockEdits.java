@@ -67,7 +67,7 @@ final class BlockEdits implements AutoCloseable {
     return missing <= 0 || memory.tryAdd(missing);
   }
 
-  /// As [#tryReserve], but fails.
+  /// Reserves memory for a block and a commit, and `moreBytes`. Fails if it is not free.
   void reserve(long moreBytes) {
     if (!tryReserve(moreBytes)) {
       throw account.refusal(missingBytes(moreBytes));

@@ -47,7 +47,7 @@ final class BlockExpiry {
     return name.version() % 2 == 0;
   }
 
-  /// As [SeriesWriter#expire].
+  /// Deletes values, and then series, whose points all lie before `oldestMillis`. It needs no room.
   void run(long oldestMillis, boolean unpacked) {
     edits.reserve(0);
     var batches = edits.batchKeys();

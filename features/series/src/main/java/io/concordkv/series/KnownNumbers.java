@@ -21,7 +21,7 @@ final class KnownNumbers implements AutoCloseable {
 
   /// A time in which no name of a partition was deleted or marked.
   ///
-  /// @param era as [SeriesStore#era]
+  /// @param era the [SeriesStore#era], which changes when a snapshot or a copy replaces the keys
   /// @param revision that of [SeriesPartition#epoch]
   record Epoch(SeriesPartition partition, long era, long revision) {}
 

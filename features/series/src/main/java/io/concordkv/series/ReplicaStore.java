@@ -22,7 +22,7 @@ final class ReplicaStore implements SeriesStore {
 
   private static final int MIN_COMMIT_BYTES = 4096;
 
-  /// @param quotaBytes `Long.MAX_VALUE`: none
+  /// @param quotaBytes the quota, or `Long.MAX_VALUE` if there is none
   /// @param alarms the active ones of the type `NOSPACE`
   record Space(long usedBytes, long quotaBytes, List<Alarm> alarms) {
     long freeBytes() {

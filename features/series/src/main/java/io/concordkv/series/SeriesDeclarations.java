@@ -97,7 +97,7 @@ final class SeriesDeclarations {
 
   /// The time of the oldest point that has not expired.
   ///
-  /// @param nowMillis 0: the time is in doubt, so nothing expires
+  /// @param nowMillis the current time, or 0 if it is in doubt, so that nothing expires
   static long oldestMillis(SeriesSettings settings, long nowMillis) {
     long retention = settings.getRetentionMillis();
     return retention == 0 || nowMillis == 0

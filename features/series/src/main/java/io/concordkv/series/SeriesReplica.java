@@ -60,7 +60,7 @@ final class SeriesReplica {
   /// The size of the data after the previous packing.
   private long notedBytes;
 
-  /// The retention at the previous call of [#maintain]; 0: none.
+  /// The retention at the previous call of [#maintain], or 0 for none.
   private long notedRetentionMillis;
 
   /// The failures of upkeep since the last round without one. Each kind is logged once.
@@ -186,7 +186,7 @@ final class SeriesReplica {
     }
   }
 
-  /// Returns the kind of the failure; null: none.
+  /// Runs `step`, and returns the kind of its failure, or null if it has succeeded.
   private ErrorCode.@Nullable Kind attempt(Runnable step) {
     try {
       step.run();

@@ -149,7 +149,7 @@ public final class SeriesService implements ServerFeature {
     upkeep.close();
   }
 
-  /// @param replica null: the service of a sharded keyspace
+  /// @param replica the local replica, or null for the service of a whole sharded keyspace
   public ServerServiceDefinition bind(
       ServiceBuilder service, KeyspaceMemory memory, @Nullable HostedShard replica) {
     return service

@@ -28,13 +28,13 @@ interface SeriesStore {
     return 0;
   }
 
-  /// As [#read], for several queries in their order.
+  /// Reads several queries in their order from the local replica, which may lag.
   default List<Result.Ranged> readAll(List<RangeQuery> queries) {
     return queries.stream().map(this::read).toList();
   }
 
-  /// As [#commit], for points that are stored already. Without room it fails with `NO_SPACE`, but
-  /// raises no alarm.
+  /// Commits points that are stored already. Without room it fails with `NO_SPACE`, but raises no
+  /// alarm.
   default Result.Committed rewrite(Operation.GuardedCommit commit) {
     return commit(commit);
   }
@@ -65,7 +65,7 @@ interface SeriesStore {
         0);
   }
 
-  /// The revision of the last change of the first key in a response; 0: there is none.
+  /// The revision of the last change of the first key in a response, or 0 if there is no key.
   static long modRevision(Result.Ranged found) {
     return found.pairs().isEmpty() ? 0 : found.pairs().getFirst().modRevision();
   }
@@ -83,7 +83,7 @@ interface SeriesStore {
     return new Operation.DeleteRange(span, false);
   }
 
-  /// The condition that a key was last changed at `revision`; 0: it does not exist.
+  /// The condition that a key was last changed at `revision`, or does not exist if that is 0.
   static Compare changedAt(Bytes key, long revision) {
     return new Compare(
         Span.of(key), Compare.Target.MOD, Compare.Result.EQUAL, revision, Bytes.EMPTY);

@@ -16,8 +16,14 @@ final class SpaceRecovery {
   /// After this time without an alarm, an attempt has succeeded.
   private static final Duration CALM = Duration.ofMinutes(10);
 
+  /// Whether the quota was nearly full during the current alarm, so that it explains the alarm.
   private boolean byQuota;
+
+  /// The size of the data at the last attempt to end an alarm that the quota does not explain. It
+  /// is `Long.MAX_VALUE` if there was none, or if [#CALM] has passed without an alarm.
   private long attemptBytes = Long.MAX_VALUE;
+
+  /// The time of the last round with an alarm.
   private long alarmNanos;
 
   /// Call it after each round of upkeep, with the state before and after it.

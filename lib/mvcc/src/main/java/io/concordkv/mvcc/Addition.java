@@ -37,12 +37,13 @@ public record Addition(Bytes key, long delta, long min, long max) {
     return putWithLease(key, 0);
   }
 
-  /// As [#put], for an add that attaches a missing key to `lease`.
+  /// The put that stands for the sum of an add that attaches a missing key to `lease`.
   public static Operation.Put putWithLease(Bytes key, long lease) {
     return new Operation.Put(key, Bytes.of("0"), lease, false, false, false);
   }
 
-  /// As [#put], for an add that fails with `KEY_NOT_FOUND` if the key is missing.
+  /// The put that stands for the sum of an add that fails with `KEY_NOT_FOUND` if the key is
+  /// missing.
   public static Operation.Put putToExistingKey(Bytes key) {
     return new Operation.Put(key, Bytes.of("0"), 0, false, false, true);
   }

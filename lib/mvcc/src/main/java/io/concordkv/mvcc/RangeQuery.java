@@ -7,7 +7,7 @@ import io.concordkv.base.Check;
 /// @param limit 0 or less: no limit
 /// @param revision 0 or less: the newest
 /// @param minModRevision bounds are inclusive; 0 disables one
-/// @param pageBytes see [#page]; 0: no limit
+/// @param pageBytes the limit of a [#page] in bytes, or 0 for no limit
 public record RangeQuery(
     Span span,
     long limit,

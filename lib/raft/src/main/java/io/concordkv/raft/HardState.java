@@ -1,7 +1,8 @@
 package io.concordkv.raft;
 
-/// The state that a member must never lose: its term and its vote in that term (0: none). The
-/// commit index is stored beside them to shorten recovery. Losing it is harmless.
+/// The state that a member must never lose: its term, and its vote in that term, which is 0 if it
+/// has not voted. The commit index is stored beside them to shorten recovery. Losing it is
+/// harmless.
 public record HardState(long term, long vote, long committed) {
   public static final HardState START = new HardState(0, 0, 0);
 

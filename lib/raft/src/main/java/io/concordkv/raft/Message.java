@@ -69,10 +69,11 @@ public sealed interface Message {
   /// A follower asks the leader for a read index: the index that it must have applied before it
   /// reads.
   ///
-  /// @param term the term in which the follower confirms its leader by this request; 0: none
+  /// @param term the term in which the follower confirms its leader by this request, or 0 if it
+  ///   does not
   record ReadIndex(long from, long to, long term, long token) implements Message {}
 
-  /// `index` 0: the member cannot respond now.
+  /// The response to a [ReadIndex]. Its `index` is 0 if the member cannot respond now.
   record ReadIndexReply(long from, long to, long term, long token, long index) implements Message {}
 
   /// A follower forwards commands to the leader.

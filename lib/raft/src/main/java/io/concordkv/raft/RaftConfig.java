@@ -21,11 +21,11 @@ import java.time.Duration;
 /// @param priority from 0 to [#HIGHEST_PRIORITY]; a leader hands over to a member with a higher
 ///   priority that keeps up, and a member with a lower one waits up to one election timeout longer
 ///   before it campaigns
-/// @param promotionMargin a learner that lags by fewer entries than this is promoted automatically;
-///   0: never
-/// @param leaseNanos time after the sending of a heartbeat, answered by a quorum, in which the
-///   leader may serve reads; 0: never. The quorum counts only members with a lease at least as
-///   long, since the lease rests on their promises. See [#withLease]
+/// @param promotionMargin a learner that lags by fewer entries than this is promoted automatically.
+///   With 0, none is promoted
+/// @param leaseNanos the time after the sending of a heartbeat that a quorum has confirmed, in
+///   which the leader may serve reads, or 0 for no lease. The quorum counts only members with a
+///   lease at least as long, since the lease rests on their promises. See [#withLease]
 public record RaftConfig(
     long id,
     int electionTicks,

@@ -10,7 +10,8 @@ import java.util.TreeSet;
 /// transfers of the leadership, so members may disagree about it without harm to safety.
 ///
 /// @param remote the members in another datacenter than this one
-/// @param ranks the preference for members as the leader, above their priority; absent: 0
+/// @param ranks the preference for members as the leader, above their priority. An absent member
+///   has the rank 0
 public record SiteLayout(SortedSet<Long> remote, SortedMap<Long, Integer> ranks) {
   public static final SiteLayout NONE = new SiteLayout(new TreeSet<>(), new TreeMap<>());
 

@@ -21,21 +21,22 @@ public sealed interface AttemptResult {
 
   /// A condition is false. No attempt with this idempotency key will ever commit.
   ///
-  /// @param shard the shard of the condition; 0: unknown
+  /// @param shard the shard of the condition, or 0 if it is unknown
   /// @param condition the index of the condition in its part; -1: unknown
   record Failed(long shard, int condition) implements AttemptResult {}
 
-  /// As [Failed], for an error other than a false condition.
+  /// The transaction has failed with an error other than a false condition. No attempt with this
+  /// idempotency key will ever commit.
   record Refused(ErrorCode code) implements AttemptResult {}
 
-  /// As [Refused]: another run of the block has committed, and has stored this result.
+  /// This attempt is refused, because another run of the block has committed and has stored this
+  /// result.
   record Repeated(Bytes result) implements AttemptResult {}
 
-  /// As [Committed], for a single add.
+  /// A transaction with a single add has committed, with this sum.
   record Added(long sum) implements AttemptResult {}
 
-  /// This attempt has ended without an effect, because another transaction has locked a key. Before
-  /// the finalization of format 11, other members also send it for [Interrupted].
+  /// This attempt has ended without an effect, because another transaction has locked a key.
   record Again() implements AttemptResult {}
 
   /// This attempt has ended without an effect, because of a late vote, a split or a new leader.

@@ -67,7 +67,7 @@ final class IntentRecovery {
     }
   }
 
-  /// The time since this leader saw the intent first; 0: not yet.
+  /// The time since this leader first saw the intent, or 0 if it has not seen it yet.
   long ageNanos(TransactionId transaction, long nowNanos) {
     var intent = seen.get(transaction);
     return intent == null ? 0 : nowNanos - intent.sinceNanos;

@@ -76,7 +76,7 @@ final class InteractiveLocks {
 
   /// Another transaction that prevents a request.
   ///
-  /// @param sinceNanos when it got its locks; null: it waits for them, too
+  /// @param sinceNanos when it got its locks, or null if it waits for them, too
   private record Blocker(
       TransactionRank rank, long gateway, Bytes key, @Nullable Long sinceNanos) {}
 

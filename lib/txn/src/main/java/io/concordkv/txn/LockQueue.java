@@ -61,7 +61,7 @@ final class LockQueue {
   private sealed interface Request {
     Place place();
 
-    /// As [TransactionState#holder] takes it.
+    /// The conditions and writes of the request, for [TransactionState#holder].
     Operation.GuardedCommit content();
 
     PartLocks locks();

@@ -18,7 +18,7 @@ final class OutcomeRetention {
     this.state = state;
   }
 
-  /// The index up to which the stored keys have expired; 0: none.
+  /// The index up to which the stored keys have expired, or 0 if none has.
   long expired(long nowNanos) {
     if (!state.hasOutcomes()) {
       samples.clear();

@@ -55,7 +55,7 @@ public class ShardTransactions {
   /// The last `resolving` entries, which are not proposed yet. They come before any other entry.
   private final List<Resolve> postponed = new ArrayList<>();
 
-  /// When a request without a transaction last waited for an intent; null: it is long ago.
+  /// When a request without a transaction last waited for an intent, or null if that is long ago.
   private @Nullable Long blockedNanos;
 
   /// The value of [TransactionState#excludedChanges] at the time of the latest input.
@@ -132,7 +132,8 @@ public class ShardTransactions {
     return begin(attempt, attempt.usualNanos(coordinator.roundTripNanos) / 1_000_000, nowNanos);
   }
 
-  /// As [#begin(CommitAttempt, long)], for a gateway that waits at most `limitMillis`.
+  /// Begins an attempt for a gateway that waits at most `limitMillis`. Its result follows as an
+  /// output.
   public final TransactionId begin(CommitAttempt attempt, long limitMillis, long nowNanos) {
     this.nowNanos = nowNanos;
     return coordinator.begin(attempt, limitMillis * 1_000_000, nowNanos);

@@ -19,8 +19,8 @@ public sealed interface StepResult {
   ///   an earlier attempt, or of a participant
   record Failed(int condition) implements StepResult {}
 
-  /// As [Failed], for an error other than a false condition: a missing lease or key, a permission,
-  /// an alarm, or a limit.
+  /// The transaction cannot commit because of an error other than a false condition: a missing
+  /// lease or key, a permission, an alarm, or a limit.
   record Refused(ErrorCode code) implements StepResult {}
 
   /// The keyspace is closed or the keys belong to another shard. The sender needs a newer shard

@@ -63,7 +63,7 @@ final class TransactionCoordinator {
   /// Whether a step that deletes finished transactions is in the log. At most one is.
   private boolean forgetting;
 
-  /// When the next `forget` entry is due; 0: the time has not begun.
+  /// When the next `forget` entry is due, or 0 if its period has not begun.
   private long forgetNanos;
 
   /// The number in the last transaction id of this term.
@@ -222,7 +222,8 @@ final class TransactionCoordinator {
     }
   }
 
-  /// @param failure null: commit if the coordinator's own part has no conflict
+  /// @param failure the reason to abort, or null to commit if the coordinator's own part has no
+  ///   conflict
   private void decide(
       TransactionId id, Running transaction, @Nullable AttemptResult failure, long nowNanos) {
     transaction.deciding = true;
@@ -346,7 +347,7 @@ final class TransactionCoordinator {
 
   /// Ends attempts without all votes, repeats messages, and deletes old records.
   ///
-  /// @param keysUpTo the index up to which idempotency keys have expired; 0: none
+  /// @param keysUpTo the index up to which idempotency keys have expired, or 0 if none has
   void time(long nowNanos, long keysUpTo) {
     for (var id : List.copyOf(running.keySet())) {
       var transaction = running.get(id);

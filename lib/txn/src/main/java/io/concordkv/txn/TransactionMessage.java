@@ -6,7 +6,8 @@ public sealed interface TransactionMessage {
 
   /// Asks a participant for its vote.
   ///
-  /// @param waitMillis the time for which the participant may wait for locks; 0: it must not wait
+  /// @param waitMillis the time for which the participant may wait for locks, or 0 if it must not
+  ///   wait
   record Prepare(
       TransactionId transaction, TransactionRank rank, long waitMillis, TransactionPart part)
       implements TransactionMessage {}

@@ -50,7 +50,7 @@ public record CommandWords(List<String> operands, Map<String, String> flags) {
         name, value, (earlier, _) -> name.equals("endpoints") ? earlier + "," + value : value);
   }
 
-  /// As [#of(List, Predicate)], with the flags of a server.
+  /// Splits the words of a server's command line. `switches` names further flags without a value.
   ///
   /// @param switches further flags that take no value
   public static CommandWords ofServer(List<String> words, String... switches) {

@@ -29,7 +29,7 @@ public final class EncryptionSettings {
         environment.getOrDefault(PREFIX + ServerSetting.ENCRYPTION_KEY_COMMAND.name(), ""));
   }
 
-  /// The keys for backups: their own, or else those for files; null: none.
+  /// The keys for backups: their own, or else those for files. Returns null if there are none.
   public static @Nullable EncryptionKeys backupKeys(Function<ServerSetting, String> settings) {
     var own = settings.apply(ServerSetting.BACKUP_KEY_FILE);
     return own.isEmpty()

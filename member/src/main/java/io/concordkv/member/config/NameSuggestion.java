@@ -18,7 +18,8 @@ public final class NameSuggestion {
         .orElse("");
   }
 
-  /// As [#hint], for an environment variable.
+  /// Returns ` (did you mean x?)` for a wrong environment variable, or an empty string if no name
+  /// is similar.
   static String variable(String wrong, String prefix) {
     var hint = hint(wrong, "");
     int name = " (did you mean ".length();

@@ -40,7 +40,7 @@ public final class YamlFile {
     return parse(path, ConfigText.read(path));
   }
 
-  /// As [#read], for a text from `path`.
+  /// Returns the top-level entries of a YAML text from `path`. Fails if it is no YAML map.
   public static Map<String, Node> parse(String path, String text) {
     var file = new YamlFile(path);
     return file.topLevel(file.compose(text, 1));
@@ -58,8 +58,8 @@ public final class YamlFile {
     return values;
   }
 
-  /// As [#read], but refuses content that would have no effect: a further document, and a repeated
-  /// key in any map.
+  /// Reads a YAML map, and refuses content that would have no effect: a further document, and a
+  /// repeated key in any map.
   public static Map<String, Node> readWhole(String path) {
     var file = new YamlFile(path);
     var documents = file.compose(ConfigText.read(path), Integer.MAX_VALUE);

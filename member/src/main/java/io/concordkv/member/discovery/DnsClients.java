@@ -27,8 +27,8 @@ public final class DnsClients {
     return usable;
   }
 
-  /// As [#urls], for a gateway. It passes bytes on, so its members must all have the same scheme:
-  /// records without TLS count only if there are no others.
+  /// Returns the addresses of the members for a gateway. It passes bytes on, so its members must
+  /// all have the same scheme: records without TLS count only if there are no others.
   ///
   /// @return unresolved addresses, at least one
   public static List<InetSocketAddress> find(String domain, String service, boolean plain) {

@@ -23,7 +23,7 @@ final class SrvRecords {
     this(Optional.empty(), SearchDomains.ofMachine());
   }
 
-  /// @param server URL of a name server; empty: those of this machine
+  /// @param server the URL of a name server, or empty for those of this machine
   SrvRecords(Optional<String> server, SearchDomains search) {
     this.server = server;
     this.search = search;

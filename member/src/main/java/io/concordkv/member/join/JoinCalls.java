@@ -101,7 +101,7 @@ public final class JoinCalls {
     return failures.containsValue(DENIED);
   }
 
-  /// A suffix for a message, with the URLs that do not respond; empty: all do.
+  /// A suffix for a message, with the URLs that do not respond. It is empty if all respond.
   public String failures() {
     return failures.isEmpty()
         ? ""

@@ -47,7 +47,7 @@ public final class JoinPort {
     seal = new JoinSeal(options.secret());
   }
 
-  /// The response to a path of the peer port; empty: it is no request for a join.
+  /// The response to a path of the peer port, or an empty text if it is no request for a join.
   public String page(String path) {
     return seal.answer(path, this::answer);
   }
@@ -73,7 +73,7 @@ public final class JoinPort {
 
   /// Lets `node` respond from now on.
   ///
-  /// @param peerUrls the advertised ones; empty: the stored ones
+  /// @param peerUrls the advertised ones, or empty for the stored ones
   public synchronized void connect(Node node, List<String> peerUrls) {
     var admission =
         new MemberAdmission(node.env().files(), node.defaultShard(), node::isConnected, peerUrls);

@@ -28,7 +28,7 @@ final class JoinSeal {
 
   private final SecretKeySpec key;
 
-  /// @param secret empty: certificates are the only proof
+  /// @param secret the join secret, or empty if certificates are the only proof
   JoinSeal(String secret) {
     key = new SecretKeySpec(("join " + secret).getBytes(StandardCharsets.UTF_8), ALGORITHM);
   }
@@ -37,7 +37,7 @@ final class JoinSeal {
     return PATH + seal("", request);
   }
 
-  /// The response to `path`; empty: it is no request for a join.
+  /// The response to `path`, or an empty text if it is no request for a join.
   String answer(String path, UnaryOperator<JoinMessage> handler) {
     if (!path.startsWith(PATH)) {
       return "";
@@ -46,7 +46,7 @@ final class JoinSeal {
     return request == null ? DENIED : '"' + seal(path, handler.apply(request)) + '"';
   }
 
-  /// Null: `text` is no authentic response to `path`.
+  /// Returns the message in `text`, or null if that is no authentic response to `path`.
   @Nullable JoinMessage response(String path, String text) {
     return open(path, text.strip().replace("\"", ""));
   }

@@ -25,7 +25,7 @@ public final class PeerPages {
   /// Blocks.
   ///
   /// @param address resolved
-  /// @param tls null: the port is plain
+  /// @param tls the TLS context, or null if the port is plain
   public static Roster.Page read(
       PeerWire wire, InetSocketAddress address, @Nullable TlsContext tls, String path)
       throws IOException, InterruptedException {

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 /// The setting `join`: the members find each other, and `concord cluster init` founds the cluster.
 ///
 /// @param urls peer URLs; a host name may stand for several members
-/// @param secret empty: the certificates of peers are the proof
+/// @param secret the join secret, or empty if the certificates of peers are the proof
 /// @param dialing for `https://` URLs
-/// @param rejoinAfter the time for which a removed member idles, before it exits to join again;
-///   zero: it never joins again
+/// @param rejoinAfter the time for which a removed member idles, before it exits to join again.
+///   With zero, it never joins again
 public record JoinOptions(
     List<String> urls, String secret, PeerWire wire, TlsSettings dialing, Duration rejoinAfter)
     implements DiscoveryOptions {

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /// How clients that send no request header select a keyspace.
 ///
-/// @param domain host names below it select a keyspace; empty: none do
+/// @param domain host names below it select a keyspace. If it is empty, none do
 /// @param listen addresses that select a keyspace
 public record KeyspaceOptions(String domain, List<Address> listen) {
   private static final Pattern DOMAIN =

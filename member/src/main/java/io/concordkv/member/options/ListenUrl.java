@@ -42,7 +42,7 @@ public record ListenUrl(String scheme, String host, int port) {
     return new ListenUrl(scheme, url.host(), url.port());
   }
 
-  /// As [#parse], for addresses of members: they have no Unix sockets.
+  /// Parses the address of a member, which cannot be a Unix socket.
   static ListenUrl parsePeer(String text, String origin) {
     var url = parse(text, origin);
     if (url.unix()) {

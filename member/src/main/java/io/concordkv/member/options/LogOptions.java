@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param standardOutput whether lines go to standard output
 /// @param standardError whether lines go to standard error
 /// @param files paths of files to which lines are appended
-/// @param rotation rule for the only file; null: it grows
+/// @param rotation the rule for the only file, or null if it grows without a limit
 /// @param slowCalls the calls that are reported as slow
 public record LogOptions(
     Level level,

@@ -11,8 +11,8 @@ import tools.jackson.databind.json.JsonMapper;
 /// `--log-rotation-config-json`.
 ///
 /// @param megabytes size of a file that is replaced
-/// @param days age of a replaced file that is deleted; 0: no limit
-/// @param backups number of replaced files; 0: no limit
+/// @param days the age at which a replaced file is deleted, or 0 for no limit
+/// @param backups the number of replaced files to keep, or 0 for no limit
 /// @param localTime whether the names of replaced files have the local time instead of UTC
 /// @param compress whether replaced files are compressed
 public record LogRotation(

@@ -34,7 +34,7 @@ final class PlacementSettings {
     return Collections.unmodifiableSortedMap(labels);
   }
 
-  /// Null: the leader moves no replicas to balance the members.
+  /// Returns the strategy, or null if the leader moves no replicas to balance the members.
   static @Nullable BalancingStrategy balancing(ServerSettings settings) {
     var text = settings.text(ServerSetting.BALANCING).strip().toUpperCase(Locale.ROOT);
     if (text.equalsIgnoreCase(OFF)) {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// @param clientTls TLS of the addresses for clients
 /// @param peerTls TLS between members
 /// @param start options that matter only while the member starts
-/// @param audit null: no audit log
+/// @param audit the options of the audit log, or null if there is none
 /// @param keyspaces how clients select a keyspace
 public record ServerOptions(
     String name,

@@ -8,7 +8,7 @@ import java.util.SortedMap;
 
 /// Options that matter only while a member starts.
 ///
-/// @param walDir directory of the log; empty: `wal` in the data directory
+/// @param walDir the directory of the log, or empty for `wal` in the data directory
 /// @param forceNewCluster whether the member becomes the only one of its cluster
 /// @param lenient whether the data directory decides over the settings, as in etcd
 /// @param encrypted whether the settings name keys for the data directory

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// The places to which the schedules of this member write.
 ///
 /// @param targets by name
-/// @param keys null: backups are not encrypted
+/// @param keys the keys for encryption, or null if backups are not encrypted
 public record TargetOptions(Map<String, TargetUrl> targets, @Nullable EncryptionKeys keys) {
   public static final TargetOptions NONE = new TargetOptions(Map.of(), null);
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 public final class ServerErrors {
   private ServerErrors() {}
 
-  /// The code of the error of a call; null: it has none. Only for etcd and for old members, which
-  /// send no name, does the text decide.
+  /// The code of the error of a call, or null if it has none. The text decides only for an error
+  /// without a name, such as one of etcd.
   public static @Nullable ErrorCode codeOf(@Nullable Throwable failure) {
     if (failure instanceof CompletionException wrapper) {
       return codeOf(wrapper.getCause());

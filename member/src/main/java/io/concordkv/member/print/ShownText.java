@@ -13,12 +13,13 @@ public final class ShownText {
     return escaped(text, "");
   }
 
-  /// As [#of], for text in which line breaks and tabs are common.
+  /// Returns `text` with escapes in place of all control characters but line breaks and tabs.
   public static String ofLines(String text) {
     return escaped(text, "\n\t");
   }
 
-  /// As [#ofLines], for bytes. Those that are not UTF-8 become escapes, too.
+  /// Returns the text of `bytes` with the escapes of [#ofLines(String)]. Bytes that are not UTF-8
+  /// become escapes, too.
   public static String ofLines(ByteString bytes) {
     return ofLines(ByteText.decode(bytes.toByteArray()));
   }

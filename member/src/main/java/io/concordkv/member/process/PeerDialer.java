@@ -157,7 +157,8 @@ final class PeerDialer implements MemberDialer {
     }
   }
 
-  /// The response to a path that monitoring calls at the peer port of etcd; empty: none.
+  /// The response to a path that monitoring calls at the peer port of etcd, or an empty text if
+  /// there is none.
   private String probe(String path) {
     return switch (path) {
       case "/version" -> ApiLevel.JSON;

@@ -91,7 +91,8 @@ public final class RunningServer implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /// With the setting `rejoin-after`, it completes when the cluster reports the removal of this
-  /// member. True: the data is older than this start, and the member has never been ready with it.
+  /// member. Its value is true if the data is older than this start, and the member has never been
+  /// ready with it.
   private final CompletableFuture<Boolean> removal = new CompletableFuture<>();
 
   /// Whether this server has joined, or has been ready.

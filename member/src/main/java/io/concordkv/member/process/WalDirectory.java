@@ -20,7 +20,7 @@ public final class WalDirectory {
 
   private WalDirectory() {}
 
-  /// @param walDir empty: the log stays in the data directory
+  /// @param walDir the directory of the log, or empty if the log stays in the data directory
   public static void link(Path dataDir, String walDir) {
     if (walDir.isEmpty()) {
       return;

@@ -33,7 +33,7 @@ final class S3Listing {
   /// Whether the server has announced keys after the known ones.
   private boolean truncated;
 
-  /// @param token empty: none
+  /// @param token the token for the next page, or empty if there is none
   private record Page(List<S3Object> objects, boolean truncated, String token) {}
 
   private S3Listing(S3Client client, S3Retries retries, String bucket, String prefix) {

@@ -60,7 +60,7 @@ final class S3Retries {
     }
   }
 
-  /// The response that has delayed a running request for at least 10 s; null: none.
+  /// The response that has delayed a running request for at least 10 s, or null if there is none.
   @Nullable S3Exception delay() {
     return delay;
   }

@@ -21,7 +21,8 @@ public sealed interface TargetUrl {
   /// @param environment has the credentials and defaults for S3
   ObjectStore open(Map<String, String> environment);
 
-  /// As [#open(Map)], with an observer of problems that fail no request.
+  /// Returns the objects at this address, without making a request. `warn` gets the problems that
+  /// fail no request.
   ///
   /// @param warn called on the thread of the request
   default ObjectStore open(Map<String, String> environment, Consumer<String> warn) {

@@ -51,7 +51,8 @@ public record ProtectedTenants(LocalShards local, ClusterJournals journals) {
         reply.after(_ -> reply.done(true)));
   }
 
-  /// As [#check(Predicate, Completion)], for the keyspace of a shard that has just been read.
+  /// Fails if the keyspace of a shard that has just been read has authentication, or may have it.
+  /// On the loop.
   void checkShard(@Nullable KeyspaceDescriptor owner, Completion<Boolean> reply) {
     if (owner == null) {
       reply.failed(new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND));

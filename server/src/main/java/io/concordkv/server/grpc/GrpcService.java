@@ -54,7 +54,8 @@ public record GrpcService(
   /// @param headerBytes limit of the headers of a call, as HTTP/2 counts them
   /// @param streams limit of concurrent calls on a connection
   /// @param shortestPing minimum interval between pings of a client
-  /// @param pingInterval silence of a client after which the server sends a ping; 0: never
+  /// @param pingInterval the silence of a client after which the server sends a ping, or 0 for
+  ///   never
   /// @param pingTimeout time that the client has to respond to it
   public record Limits(
       int messageBytes,

@@ -41,7 +41,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
 
   /// What the headers of a call have decided.
   ///
-  /// @param timeoutNanos [Long#MAX_VALUE]: none
+  /// @param timeoutNanos the time limit of the call, or [Long#MAX_VALUE] if it has none
   /// @param memoryBytes the memory of the call with its headers
   record Start(
       Attributes attributes,

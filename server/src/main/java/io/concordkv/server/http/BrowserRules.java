@@ -33,7 +33,8 @@ public record BrowserRules(
     return isAll(hosts) || isListed(host);
   }
 
-  /// Returns the value of `Access-Control-Allow-Origin` for a request from `origin`; empty: none.
+  /// Returns the value of `Access-Control-Allow-Origin` for a request from `origin`, or an empty
+  /// text if that is not allowed.
   ///
   /// @param ofEtcd whether etcd has the path of the request, too
   String allowedOrigin(String origin, boolean ofEtcd) {

@@ -19,7 +19,7 @@ import tools.jackson.core.io.JsonStringEncoder;
 /// The paths `/health`, `/livez` and `/readyz` of one keyspace. The last two run a list of named
 /// checks; a path below them, such as `/readyz/data_corruption`, runs one.
 ///
-/// @param remark the text that `/health` adds to a positive response; empty: none
+/// @param remark the text that `/health` adds to a positive response, or an empty text
 public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<String> remark) {
   private static final String LIVE = "/livez";
   private static final String READY = "/readyz";
@@ -65,10 +65,11 @@ public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<
     }
   }
 
-  /// Passes on the warning about the disk space; empty: none, or not `wanted`.
+  /// Passes on the warning about the disk space. It is empty if there is none, or if it is not
+  /// `wanted`.
   private void withSpace(boolean wanted, Consumer<String> then) {
     if (wanted) {
-      // Other texts are errors of the check itself, which an older member does not know.
+      // Other texts are errors of the check itself.
       health.check(
           KeyspaceHealth.DISK_SPACE, text -> then.accept(text.startsWith("disk_") ? text : ""));
     } else {

@@ -95,7 +95,7 @@ public final class HttpExchange implements GatewayResponse {
     return request;
   }
 
-  /// The common name of the client's certificate, which proves no user; null: it has none.
+  /// The common name of the client's certificate, which proves no user, or null if it has none.
   public @Nullable String certificateName() {
     return ClientCertificate.commonName(context.channel());
   }

@@ -41,7 +41,7 @@ public final class HttpFront {
   private final Paths paths;
   private final List<HttpCalls> features;
 
-  /// @param gateway null: only `paths` are served
+  /// @param gateway the JSON gateway, or null if only `paths` are served
   HttpFront(
       BrowserRules rules, @Nullable JsonGateway gateway, Paths paths, List<HttpCalls> features) {
     this.features = features;

@@ -44,7 +44,7 @@ public final class HttpPaths {
 
   /// @param owner the account of the memory of its responses
   /// @param checks those of the default keyspace
-  /// @param gateway null: the gateway is not served
+  /// @param gateway the JSON gateway, or null if it is not served
   public HttpPaths(
       String owner,
       MemoryBudget memory,

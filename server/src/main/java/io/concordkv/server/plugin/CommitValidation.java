@@ -121,7 +121,7 @@ public record CommitValidation(KnownValidators known) {
     commit.run();
   }
 
-  /// A shard that the commit needs anyway; 0: the only one.
+  /// A shard that the commit needs anyway, or 0 for the only one.
   private long shard(String name, KeyValue pair) {
     var map = known.map();
     var keyspace = map.keyspace(name);

@@ -65,7 +65,8 @@ final class ReadyValidators {
     return started;
   }
 
-  /// As [#use], for a new validator. Without room to keep it, it counts as memory of its request.
+  /// Keeps and returns a new validator of `owner`, which the caller closes. Without room to keep
+  /// it, it counts as memory of its request.
   ///
   /// @param end closes the validator, and does not block
   synchronized Started add(

@@ -157,7 +157,7 @@ public final class EtcdServices implements KeyspaceStreams {
       List<ServerServiceDefinition> defaults,
       OpenStreams memberStreams) {}
 
-  /// @param keyspace empty: the default one, without a `tenant`
+  /// @param keyspace is empty for the default keyspace, which has no `tenant`
   private EtcdServices(
       Shared shared,
       HostedShard store,
@@ -426,7 +426,7 @@ public final class EtcdServices implements KeyspaceStreams {
         limits.receiveBytes());
   }
 
-  /// The audit log; null: none.
+  /// The audit log, or null if there is none.
   public @Nullable AuditLog audit() {
     return audit;
   }

@@ -18,8 +18,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 
-/// A stream that renews leases, answered in order. The next request is read when the previous one
-/// gets a response and the transport can accept more data.
+/// A stream that renews leases, and responds in order. The next request is read when the previous
+/// one gets a response and the transport can accept more data.
 final class KeepAliveCall extends LongCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
   private final EtcdStore store;
   private final CallEnd end;

@@ -25,7 +25,7 @@ final class KeyspaceMessages {
   private KeyspaceMessages() {}
 
   /// @param authenticates whether `default` has authentication
-  /// @param leader the leader of a shard; 0: unknown
+  /// @param leader the leader of a shard, or 0 if it is unknown
   static Keyspace keyspace(
       ShardMap map, KeyspaceDescriptor keyspace, boolean authenticates, LongUnaryOperator leader) {
     var settings = keyspace.settings();

@@ -84,7 +84,7 @@ final class LockKeyspace implements CoordinatedKeyspace {
     return current;
   }
 
-  /// The replica that serves `name` on this member now; null: none.
+  /// The replica that serves `name` on this member now, or null if there is none.
   private @Nullable HostedShard replica() {
     return switch (server.keyspaces().find(name)) {
       case KeyspaceLocation.Here(var store) -> store;

@@ -16,7 +16,7 @@ final class LockNames {
 
   private LockNames() {}
 
-  /// Returns the reason against `name`, with a name that works; null: it works itself.
+  /// Returns the reason against `name`, with a name that works, or null if `name` itself works.
   static @Nullable String refusal(Partitioning partitioning, Bytes name) {
     // This encoding has one character for each byte.
     var text = new String(name.toArray(), StandardCharsets.ISO_8859_1);

@@ -183,7 +183,7 @@ final class MaintenanceService {
   /// `etcdctl endpoint health` judges a member by this list. In etcd it passes through the log, so
   /// it fails at a member that cannot write.
   ///
-  /// @param type 0: all
+  /// @param type the type of the alarms to list, or 0 for all
   private void list(int type, UnaryCall<AlarmResponse> call) {
     store.status(
         call.handle(answer -> {

@@ -246,7 +246,8 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
                     ByteStrings.of(each.getTo())));
   }
 
-  /// The first revision to watch in a shard; 0: from now on. Null: the cursor does not fit.
+  /// The first revision to watch in a shard, or 0 to watch from now on. Returns null if the cursor
+  /// does not fit.
   private static @Nullable Long firstRevision(
       List<WatchPosition> cursor, int keyspace, ShardDescriptor shard) {
     if (cursor.isEmpty()) {

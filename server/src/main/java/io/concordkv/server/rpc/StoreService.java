@@ -120,7 +120,7 @@ final class StoreService {
   private final MemoryAccount watches;
   private final String keyspace;
 
-  /// @param keyspace the keyspace whose services include this one; empty: the default one
+  /// @param keyspace the keyspace whose services include this one, or empty for the default one
   StoreService(
       StoreGateway gateway,
       ConsistentCuts cuts,

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// A call with a client certificate, and the facts that decide how long it waits for bindings.
 ///
 /// @param certificate the common name
-/// @param connection that of the client; null: another member has passed the call on
+/// @param connection the client's connection, or null if another member has passed the call on
 /// @param expected the id of the keyspace to which that member has bound the certificate
-/// @param spec null: it is an HTTP request, or selects a keyspace with users of its own
+/// @param spec the called method, or null for an HTTP request and for a keyspace with users of its
+///   own
 /// @param sharded whether it selects a sharded keyspace
 public record CertifiedCall(
     String certificate,

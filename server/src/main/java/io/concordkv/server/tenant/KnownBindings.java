@@ -58,7 +58,7 @@ public final class KnownBindings {
   /// The start of the newest successful confirmation.
   private volatile long confirmedNanos = System.nanoTime() - STALENESS_NANOS;
 
-  /// Gets the binding of a call; null: its certificate is neither bound nor blocked.
+  /// Gets the binding of a call, or null if its certificate is neither bound nor blocked.
   public interface Admitted {
     void with(@Nullable Binding binding);
   }
@@ -103,7 +103,7 @@ public final class KnownBindings {
     }
   }
 
-  /// The binding without a confirmation; null: the certificate is neither bound nor blocked.
+  /// The binding without a confirmation, or null if the certificate is neither bound nor blocked.
   public @Nullable Binding find(String certificate) {
     return bindings.get(certificate);
   }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves `concordkv.v1.Tenants`.
 ///
-/// @param tls that of the ports for clients; null: none
+/// @param tls the TLS of the ports for clients, or null if they have none
 public record TenantService(
     HostedKeyspaces keyspaces, ClusterJournals journals, @Nullable ServerTls tls)
     implements ServerFeature {

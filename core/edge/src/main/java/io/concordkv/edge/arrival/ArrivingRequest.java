@@ -27,7 +27,8 @@ public final class ArrivingRequest {
     }
   }
 
-  /// As [#add], up to `total` bytes. It frees bytes above them.
+  /// Sets the counted bytes to `total`. Returns false, without a change, if the limit does not
+  /// permit the growth.
   public boolean resize(long total) {
     shrink(total);
     return total == bytes || add(total - bytes);

@@ -53,7 +53,7 @@ public final class AuditedCall {
   private final String keyspace;
   private final boolean passedOn;
 
-  /// The call that has made this one; null: a client has.
+  /// The call that has made this one, or null if a client has.
   private final @Nullable AuditedCall outer;
 
   private final String method;
@@ -74,7 +74,7 @@ public final class AuditedCall {
   /// @param parts the request by keyspace
   private record Request(Map<String, AuditedRequest> parts, boolean writes) {}
 
-  /// @param keyspace empty: the default one
+  /// @param keyspace the name of the keyspace, or empty for the default one
   /// @param passedOn whether another member serves the call
   public AuditedCall(AuditLog log, ServerCall<?, ?> call, String keyspace, boolean passedOn) {
     this.log = log;
@@ -105,7 +105,8 @@ public final class AuditedCall {
     return connection.toBuilder().set(KEY, this).build();
   }
 
-  /// Returns the object of `call`, or else of the call that has made it; null: there is no log.
+  /// Returns the object of `call`, or else of the call that has made it. Returns null if there is
+  /// no audit log.
   public static @Nullable AuditedCall of(ServerCall<?, ?> call) {
     return call.getAttributes().get(KEY);
   }
@@ -217,7 +218,7 @@ public final class AuditedCall {
     return denied ? "denied" : "failed";
   }
 
-  /// @param request null: none has arrived
+  /// @param request the request of the call, or null if none has arrived
   private void write(@Nullable Request request, String decision, String error) {
     boolean writes = request == null ? spec.effect() == MethodSpec.Effect.WRITES : request.writes();
     boolean wanted =

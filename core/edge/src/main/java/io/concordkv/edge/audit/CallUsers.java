@@ -40,7 +40,7 @@ final class CallUsers {
     }
   }
 
-  /// Returns the user of a keyspace; empty: none is proved.
+  /// Returns the user of a keyspace, or an empty name if none is proved.
   synchronized String of(String keyspace) {
     if (keyspace.equals(selected)) {
       for (var caller : callers) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param bcryptCost logarithm of the work for the hash of a password, from 4 to 31
 /// @param sessionTtl time after which an unused session ends
-/// @param jwt signed tokens in place of sessions; null: sessions
+/// @param jwt signed tokens in place of sessions, or null for sessions
 /// @param external the systems that check the logins of users with a slash, by the part before it
 /// @param required whether only the certificate of root is served until authentication is enabled
 public record AuthOptions(

@@ -10,7 +10,7 @@ public enum CallPermission {
   USER,
   /// A user with the role `root`.
   ROOT,
-  /// As [#ROOT]. The member first learns all changes of users, since it may have missed that
-  /// permissions are enforced.
+  /// A user with the role `root` in the latest state. The member first learns all changes of users,
+  /// since it may have missed that permissions are enforced.
   LATEST_ROOT
 }

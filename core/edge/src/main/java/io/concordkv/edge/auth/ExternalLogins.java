@@ -78,7 +78,7 @@ public final class ExternalLogins implements AutoCloseable {
         () -> plugin.call(() -> Objects.requireNonNull(authenticator.authenticate(user, secret))));
   }
 
-  /// As [TokenAges#issuedMillis], for a secret that the plugin has accepted.
+  /// Returns the time at which an accepted secret was issued; see [TokenAges#issuedMillis].
   public long issuedMillis(String secret) {
     return ages.issuedMillis(secret, System.currentTimeMillis());
   }

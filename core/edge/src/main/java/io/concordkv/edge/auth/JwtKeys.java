@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The keys for tokens from PEM files. Without a private key, tokens can only be verified.
 record JwtKeys(@Nullable PrivateKey signing, PublicKey verifying) {
-  /// @param privateFile empty: none
-  /// @param publicFile empty: the public key follows from the private one
+  /// @param privateFile the file of the private key, or empty if there is none
+  /// @param publicFile the file of the public key, or empty if that follows from the private one
   /// @throws IllegalArgumentException if there is no usable key
   static JwtKeys read(String privateFile, String publicFile) {
     var signing = privateFile.isEmpty() ? null : parse(privateFile);

@@ -99,8 +99,9 @@ public final class JwtTokens implements TokenVerifier {
       };
 
   /// @param method name of the algorithm, such as `RS256`
-  /// @param privateFile key to sign; empty: tokens can only be verified. For `HS…` the secret
-  /// @param publicFile key to verify; empty: it follows from the private one
+  /// @param privateFile the file of the signing key, or of the secret for `HS…`. If it is empty,
+  ///   tokens can only be verified
+  /// @param publicFile the file of the verifying key, or empty if that follows from the private one
   /// @throws IllegalArgumentException if the keys do not fit
   public JwtTokens(
       String method, String privateFile, String publicFile, Duration ttl, InstantSource clock) {
@@ -183,7 +184,7 @@ public final class JwtTokens implements TokenVerifier {
     return new JwtTokens(this, other);
   }
 
-  /// As [#ofKeyspace(TokenKeyspace)], for tokens that have the name alone.
+  /// Returns the tokens for users of another keyspace, which they identify by its name alone.
   public JwtTokens ofKeyspace(String name) {
     return ofKeyspace(TokenKeyspace.named(name));
   }
@@ -211,7 +212,7 @@ public final class JwtTokens implements TokenVerifier {
     return issue(user, revision, ttl);
   }
 
-  /// As [#issue(String, long)], for a token that is valid for at most `limit`.
+  /// Returns a token that is valid for at most `limit`, or null without a private key.
   public @Nullable String issue(String user, long revision, Duration limit) {
     return issue(user, revision, limit, new JWTClaimsSet.Builder());
   }
@@ -327,7 +328,8 @@ public final class JwtTokens implements TokenVerifier {
 
   private Predicate<TokenScope> scopeOf(JWTClaimsSet claims) throws ParseException {
     if (claims.getClaim(HISTORY) == null) {
-      // No earlier release issued a token for longer than `ttl`. Those of other issuers stay valid.
+      // This cluster issued no token without a history for longer than `ttl`. Those of other
+      // issuers stay valid.
       var issued = claims.getIssueTime() == null ? Instant.MIN : claims.getIssueTime().toInstant();
       var latest =
           Collections.max(List.of(issued, claims.getExpirationTime().toInstant().minus(ttl)));

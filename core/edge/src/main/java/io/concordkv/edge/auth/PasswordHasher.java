@@ -78,8 +78,8 @@ public final class PasswordHasher {
     hashAfter(PasswordHash.NONE, password, cancelled, done);
   }
 
-  /// As [#hash], for the next password of a user. The result has the [PasswordHash#userId] of
-  /// `previous`. The other 10 bytes of the salt are new.
+  /// Passes the hash of a user's next password to `done`, on a thread of its own. The hash has the
+  /// [PasswordHash#userId] of `previous`. The other 10 bytes of the salt are new.
   public void hashAfter(
       PasswordHash previous,
       byte[] password,
@@ -98,8 +98,8 @@ public final class PasswordHasher {
     run(password, cancelled, () -> matches(password, possible ? hash : wrong) && possible, done);
   }
 
-  /// As [#check], for an unknown user. It takes as long, so that the time does not tell which users
-  /// exist.
+  /// Runs `done` after the time of a [#check], for an unknown user. So the time does not tell which
+  /// users exist.
   public void reject(byte[] password, BooleanSupplier cancelled, Runnable done) {
     check(password, wrong, cancelled, _ -> done.run());
   }

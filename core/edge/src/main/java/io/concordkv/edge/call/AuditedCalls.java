@@ -22,7 +22,8 @@ public final class AuditedCalls implements ServerInterceptor {
   private final AuditLog log;
   private final String keyspace;
 
-  /// Null: this member serves the calls.
+  /// Parses the messages of calls that another member serves, or is null if this member serves
+  /// them.
   private final @Nullable RequestMessages passed;
 
   private AuditedCalls(AuditLog log, String keyspace, @Nullable RequestMessages passed) {
@@ -33,15 +34,15 @@ public final class AuditedCalls implements ServerInterceptor {
 
   /// Returns `service` unchanged if there is no log.
   ///
-  /// @param keyspace empty: the default one
+  /// @param keyspace the name of the keyspace, or empty for the default one
   public static ServerServiceDefinition of(
       ServerServiceDefinition service, @Nullable AuditLog log, String keyspace) {
     return ofPassed(service, log, keyspace, null);
   }
 
-  /// As [#of], for calls that another member serves.
+  /// Returns `service` with an audit of the calls that another member serves.
   ///
-  /// @param messages parses their messages; null: this member serves the calls
+  /// @param messages parses their messages, or is null if this member serves the calls
   public static ServerServiceDefinition ofPassed(
       ServerServiceDefinition service,
       @Nullable AuditLog log,

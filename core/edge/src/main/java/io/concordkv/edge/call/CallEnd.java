@@ -30,7 +30,7 @@ public final class CallEnd {
     deadline = Context.current().getDeadline();
   }
 
-  /// The time until the deadline; [Long#MAX_VALUE]: there is none.
+  /// The time until the deadline, or [Long#MAX_VALUE] if there is none.
   long remainingNanos() {
     return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
   }

@@ -16,7 +16,7 @@ public final class LateCalls {
     /// @param method has the same messages as the method that the client called
     void start(ServerMethodDefinition<?, ?> method);
 
-    /// As [#start], with a method that takes encoded requests, because it passes them on.
+    /// Starts the call with a method that takes encoded requests, because it passes them on.
     void startEncoded(ServerMethodDefinition<?, ?> method);
 
     void fail(Status why);

@@ -93,7 +93,7 @@ public final class OpenStreams {
     }
   }
 
-  /// As [#stop], but the streams that follow moves stay open until `next` stops.
+  /// Ends the streams, except those that follow moves. These stay open until `next` stops.
   public void stopForMove(OpenStreams next) {
     successor = next;
     stop();

@@ -20,7 +20,8 @@ public final class RefusedCalls {
     return allBut(ServerServiceDefinition.builder(name(service)).build(), service, why);
   }
 
-  /// As [#all], but with the methods of `kept`, which has a part of the same service.
+  /// Returns `service` with the methods of `kept`, which has a part of the same service. All other
+  /// methods fail with `why`.
   public static ServerServiceDefinition allBut(
       ServerServiceDefinition kept, ServerServiceDefinition service, Status why) {
     var merged = ServerServiceDefinition.builder(name(service));

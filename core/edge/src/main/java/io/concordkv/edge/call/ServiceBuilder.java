@@ -47,8 +47,8 @@ public final class ServiceBuilder {
     return unary(spec, _ -> {}, run);
   }
 
-  /// As [#unary(MethodSpec, UnaryMethod.Method)]. `check` throws
-  /// [io.concordkv.base.ConcordException] to refuse a request before its sender is known.
+  /// Adds a unary method. `check` throws [io.concordkv.base.ConcordException] to refuse a request
+  /// before its sender is known.
   public <Q extends Message, A> ServiceBuilder unary(
       MethodSpec<Q, A> spec, Consumer<Q> check, UnaryMethod.Method<Q, A> run) {
     var limited = rateRule == null ? run : rateRule.guard(spec, run);

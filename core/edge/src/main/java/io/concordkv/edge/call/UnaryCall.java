@@ -181,7 +181,7 @@ public final class UnaryCall<A> extends Caller {
     useKey(IdempotencyHeaders.of(call.getMethodDescriptor(), headers));
   }
 
-  /// As [#acceptKey], for a key from the request.
+  /// Applies an idempotency key from the request to the write that the handler starts afterwards.
   public void useKey(@Nullable IdempotencyKey key) {
     idempotencyKey = key;
   }
@@ -335,15 +335,15 @@ public final class UnaryCall<A> extends Caller {
     }
   }
 
-  /// As [#attempt], on a virtual thread: for a step that is too long for an event loop.
+  /// Runs a step that is too long for an event loop on a virtual thread, with [#attempt].
   public void attemptAside(Runnable step) {
     Thread.ofVirtual()
         .uncaughtExceptionHandler((_, error) -> fault(new IllegalStateException(error)))
         .start(() -> attempt(step));
   }
 
-  /// As [#attempt], on the thread of the connection: for the encoding of a response, which would
-  /// take time from the node's loop. A local call runs the step at once.
+  /// Runs a step on the thread of the connection, with [#attempt]. It serves for the encoding of a
+  /// response, which would take time from the node's loop. A local call runs the step at once.
   public void attemptOnConnection(Runnable step) {
     var thread = ConnectionThread.of(call.getAttributes());
     if (thread == null) {
@@ -369,7 +369,8 @@ public final class UnaryCall<A> extends Caller {
     return handle(done, error -> fail(ErrorStatuses.of(error)));
   }
 
-  /// As [#handle(Consumer)], but `failed` receives the errors and must complete the call.
+  /// Returns a reply that passes the result of the node to `done`, and an error to `failed`. Both
+  /// must complete the call.
   public <T> Reply<T> handle(Consumer<T> done, Consumer<ConcordException> failed) {
     return new Reply<>() {
       @Override

@@ -82,7 +82,8 @@ public final class UnsentAnswers {
     replace(keyspace, call, 0, size);
   }
 
-  /// As [#add], for a response that was added with `estimatedSize` before its encoding.
+  /// Corrects the size of an unread response that was added with `estimatedSize` before its
+  /// encoding.
   public synchronized void replace(
       String keyspace, ServerCall<?, ?> call, long estimatedSize, long size) {
     var backlog = backlogs.computeIfAbsent(keyspace, Backlog::new);

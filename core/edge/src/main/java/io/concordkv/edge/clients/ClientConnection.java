@@ -62,12 +62,12 @@ public final class ClientConnection {
     channel.attr(OF_CHANNEL).set(this);
   }
 
-  /// Null: no server lists the channel.
+  /// Returns the connection of `channel`, or null if no server lists the channel.
   public static @Nullable ClientConnection of(Channel channel) {
     return channel.attr(OF_CHANNEL).get();
   }
 
-  /// Returns the connection of a call with these attributes; null: the member itself calls.
+  /// Returns the connection of a call with these attributes, or null if the member itself calls.
   public static @Nullable ClientConnection of(Attributes call) {
     return call.get(OF_CALL);
   }
@@ -152,7 +152,8 @@ public final class ClientConnection {
     }
   }
 
-  /// As [#abort], with a warning that names the client and the limit that it has exceeded.
+  /// Closes `channel` at once, with a warning that names the client and the limit that it has
+  /// exceeded.
   public static void disconnect(Channel channel, String reason) {
     if (channel.isActive()) {
       DISCONNECTIONS.report(
@@ -213,7 +214,7 @@ public final class ClientConnection {
     return user;
   }
 
-  /// The id of the member at the other end; 0: a client is there.
+  /// The id of the member at the other end, or 0 if a client is there.
   public long member() {
     return member;
   }

@@ -120,12 +120,12 @@ public final class CallerRequests {
         KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.newBuilder().setKey(key).build());
   }
 
-  /// As [#range], in a single attempt.
+  /// Reads a range in a single attempt.
   RangeResponse rangeOnce(RangeRequest request) throws StatusException {
     return callOnce(KVGrpc.getRangeMethod(), request);
   }
 
-  /// As [#txn], in a single attempt.
+  /// Runs a transaction in a single attempt.
   TxnResponse txnOnce(TxnRequest request) throws StatusException {
     return callOnce(KVGrpc.getTxnMethod(), request);
   }

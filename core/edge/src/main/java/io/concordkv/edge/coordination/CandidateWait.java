@@ -36,13 +36,13 @@ final class CandidateWait {
   private final long lease;
   private final ByteString key;
 
-  /// The revision of the version that a failure must delete; 0: none.
+  /// The revision of the version that a failure must delete, or 0 if there is none.
   private long written;
 
   /// Whether a write may have been applied although it failed.
   private boolean inDoubt;
 
-  /// @param lease 0: a new lease
+  /// @param lease the lease of the key, or 0 for a new lease
   CandidateWait(CallerRequests requests, ByteString name, long lease) throws StatusException {
     this.requests = requests;
     registry = requests.registry();
@@ -52,7 +52,7 @@ final class CandidateWait {
     key = candidates.key(this.lease);
   }
 
-  /// @param value null: an existing key keeps its value
+  /// @param value the value of the key, or null if an existing key keeps its value
   /// @param expired the error if the key is deleted during the wait
   Won await(@Nullable ByteString value, Status expired) throws StatusException {
     try {

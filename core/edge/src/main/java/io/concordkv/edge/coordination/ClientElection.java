@@ -39,7 +39,7 @@ public final class ClientElection {
 
   /// Waits until `lease` leads. If the wait fails, the candidate resigns.
   ///
-  /// @param lease 0: a new lease of 60 seconds
+  /// @param lease the lease of the candidate, or 0 for a new lease of 60 seconds
   public CampaignResponse campaign(long lease, ByteString value) throws StatusException {
     var won = new CandidateWait(requests, name, lease).await(value, EXPIRED);
     var own = won.own();

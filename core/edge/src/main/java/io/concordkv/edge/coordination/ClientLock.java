@@ -22,7 +22,7 @@ public final class ClientLock {
   /// lease ends. A lease that holds it already gets the same response again. If the wait fails, the
   /// key is deleted.
   ///
-  /// @param lease 0: a new lease of 60 seconds
+  /// @param lease the lease of the lock, or 0 for a new lease of 60 seconds
   public LockResponse lock(long lease) throws StatusException {
     var won = new CandidateWait(requests, name, lease).await(null, EXPIRED);
     return LockResponse.newBuilder().setKey(won.own().getKey()).setHeader(won.confirmed()).build();

@@ -44,8 +44,8 @@ public record ServiceScope(
     return builders.apply(serviceName, memory);
   }
 
-  /// As [#service], with a separate limit that lets operators pass while clients overload the
-  /// server.
+  /// Returns the builder of a service with a separate memory limit, which lets operators pass while
+  /// clients overload the server.
   public ServiceBuilder operatorService(String serviceName) {
     return builders.apply(serviceName, memory.ofOperators());
   }

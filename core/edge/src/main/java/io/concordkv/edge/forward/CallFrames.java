@@ -21,7 +21,7 @@ final class CallFrames {
 
   private CallFrames() {}
 
-  /// @param timeoutNanos [Long#MAX_VALUE]: none
+  /// @param timeoutNanos the time limit of the call, or [Long#MAX_VALUE] if it has none
   record Request(String method, Metadata headers, long timeoutNanos, Bytes message) {
     Bytes encode() {
       var out = new ByteWriter(512 + message.length()).text(method);

@@ -72,7 +72,7 @@ public final class MemberLiveness {
     return state == null || (!state.probing && nowNanos - state.contactNanos >= PATIENCE_NANOS);
   }
 
-  /// The time since the first unanswered probe; 0: there is none.
+  /// The time since the first probe without a response, or 0 if there is none.
   synchronized long silenceNanos(long member, long nowNanos) {
     var state = members.get(member);
     return state != null && state.silent ? nowNanos - state.probedNanos : 0;

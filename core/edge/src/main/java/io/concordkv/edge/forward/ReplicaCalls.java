@@ -35,13 +35,13 @@ public final class ReplicaCalls {
   /// Sent calls that may stay open for hours.
   final CallTicker lasting = new CallTicker(1000);
 
-  /// Null: all calls use gRPC.
+  /// Sends small calls in frames, or is null if all calls use gRPC.
   final @Nullable FrameSender frames;
 
   private final LongFunction<@Nullable Channel> channels;
 
-  /// @param channels returns the channel to a member; null: it has no address
-  /// @param members carries small calls; null: gRPC carries all
+  /// @param channels returns the channel to a member, or null if it has no address
+  /// @param members carries small calls, or is null if gRPC carries all
   public ReplicaCalls(
       MemberLiveness liveness,
       LongFunction<@Nullable Channel> channels,

@@ -47,7 +47,8 @@ public final class ReplicaChoice {
 
   /// The next step of a call.
   ///
-  /// @param member gets the call; empty: ask again after a probe has ended, or a moment later
+  /// @param member the member that gets the call. If it is empty, ask again after a probe has
+  ///   ended, or a moment later
   /// @param probes the members to probe. Report the end of each probe with [#probeEnded]
   record Step(OptionalLong member, List<Long> probes) {}
 
@@ -134,7 +135,7 @@ public final class ReplicaChoice {
     }
   }
 
-  /// The last known leader; 0: none.
+  /// The last known leader, or 0 if there is none.
   public synchronized long leader() {
     return leader;
   }
@@ -163,7 +164,7 @@ public final class ReplicaChoice {
 
   /// Notes the response to a call or a probe.
   ///
-  /// @param hint the leader that it names; 0: none
+  /// @param hint the leader that it names, or 0 if it names none
   synchronized void responded(long member, Service service, long hint, long nowNanos) {
     follow(hint);
     var candidate = candidates.get(member);
@@ -191,7 +192,7 @@ public final class ReplicaChoice {
   ///
   /// @param failed the members that have already failed this call
   /// @param sinceNanos the start of the call
-  /// @return null: no member is left
+  /// @return the next step, or null if no member is left
   synchronized @Nullable Step next(
       MemberLiveness liveness,
       boolean repeatable,
@@ -270,7 +271,7 @@ public final class ReplicaChoice {
         probes);
   }
 
-  /// Finds the first member that serves, and probes the skipped ones. Null: there is none.
+  /// Finds the first member that serves, and probes the skipped ones. Returns null if none serves.
   private static @Nullable Step search(
       Map<Long, Candidate> order,
       MemberLiveness liveness,

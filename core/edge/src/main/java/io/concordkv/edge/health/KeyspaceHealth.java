@@ -21,13 +21,14 @@ public interface KeyspaceHealth {
   /// The check of `/health`: no alarm, and a linearizable read.
   String HEALTH = "health";
 
-  /// As [#HEALTH], with a serializable read.
+  /// The check of `/health` with a serializable read.
   String SERIALIZABLE_HEALTH = "serializable_health";
 
   /// Precedes the name of a check as a service of `grpc.health.v1.Health/Check`.
   String SERVICE = "concordkv.check/";
 
-  /// Reports the problem to `then`, on any thread; empty: none. Returns at once.
+  /// Reports the problem to `then`, on any thread. The text is empty if there is none. Returns at
+  /// once.
   void check(String name, Consumer<String> then);
 
   /// The name of the check of `/health` that ignores the alarms `excluded`.

@@ -26,7 +26,7 @@ public final class HistoryHeader {
     defaultShard.observeHistories(next -> ids = next);
   }
 
-  /// The value for a keyspace or for one of its shards; null: unknown.
+  /// The value for a keyspace or for one of its shards, or null if its history is unknown.
   public @Nullable String of(String name) {
     var map = keyspaces.map();
     var keyspace = map.keyspace(ShardName.parse(name).keyspace());

@@ -341,7 +341,7 @@ public final class HostedKeyspaces implements MetricSource {
 
   /// Returns the name that [#find] needs for the keyspace and shard of a call.
   ///
-  /// @param shard the header that selects a shard; null: the call has none
+  /// @param shard the header that selects a shard, or null if the call has none
   public String name(String keyspace, @Nullable String shard) {
     var known = shard == null ? null : map.keyspace(keyspace);
     boolean only =
@@ -436,13 +436,14 @@ public final class HostedKeyspaces implements MetricSource {
     return choice == null ? ReplicaChoice.among(nodes) : choice;
   }
 
-  /// The last leader of a keyspace or shard that this member has heard of; 0: none.
+  /// The last leader of a keyspace or shard that this member has heard of, or 0 if there is none.
   public long leaderHint(String name) {
     var choice = choices.get(name);
     return choice == null ? 0 : choice.leader();
   }
 
-  /// Returns the source of the leader's id as the replica here knows it; null: there is no replica.
+  /// Returns the source of the leader's id as the replica here knows it, or null if there is no
+  /// replica.
   public @Nullable LongSupplier localLeader(String name) {
     var replica = replicas.get(name);
     return replica == null ? null : replica.leader::get;

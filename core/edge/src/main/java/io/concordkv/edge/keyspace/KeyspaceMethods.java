@@ -17,7 +17,8 @@ public final class KeyspaceMethods {
     /// @param refused gets the error if there is no such keyspace
     void find(String name, Consumer<LocalMethods> found, Consumer<ConcordException> refused);
 
-    /// As [HostedKeyspaces#successors].
+    /// Returns the descendants of a split shard that may have keys of `span`, or none if it is not
+    /// split.
     default List<ShardDescriptor> successors(long shard, Span span) {
       return List.of();
     }
@@ -36,17 +37,19 @@ public final class KeyspaceMethods {
     search.set(other);
   }
 
-  /// As [Search#find].
+  /// Passes the methods of a keyspace to `found`, or the error to `refused` if there is no such
+  /// keyspace. The methods take encoded requests and respond with messages.
   public void find(String name, Consumer<LocalMethods> found, Consumer<ConcordException> refused) {
     search.get().find(name, found, refused);
   }
 
-  /// As [Search#usersOf].
+  /// Returns the keyspace whose users may use the keyspace `name`.
   public String usersOf(String name) {
     return search.get().usersOf(name);
   }
 
-  /// As [Search#successors].
+  /// Returns the descendants of a split shard that may have keys of `span`, or none if it is not
+  /// split.
   public List<ShardDescriptor> successors(long shard, Span span) {
     return search.get().successors(shard, span);
   }

@@ -23,7 +23,8 @@ public final class KeyspaceSelector {
   private final String suffix;
   private final Supplier<Set<String>> memberHosts;
 
-  /// @param domain the domain of host names that select a keyspace; empty: host names select none
+  /// @param domain the domain of host names that select a keyspace, or empty if host names select
+  ///   none
   /// @param memberHosts the hosts in the advertised URLs of members, in lower case. They select the
   ///   default keyspace, also below the domain
   public KeyspaceSelector(String domain, Supplier<Set<String>> memberHosts) {

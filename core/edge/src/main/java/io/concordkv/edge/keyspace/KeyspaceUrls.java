@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 public final class KeyspaceUrls {
   private final String domain;
 
-  /// @param domain the domain of host names that select a keyspace; empty: there is none
+  /// @param domain the domain of host names that select a keyspace, or empty if there is none
   public KeyspaceUrls(String domain) {
     this.domain = domain.toLowerCase(Locale.ROOT);
   }
 
-  /// @param address the host and port that selected the keyspace; null: the request header did
+  /// @param address the host and port that selected the keyspace, or null if the request header did
   public List<String> of(List<String> urls, String keyspace, @Nullable String address) {
     if (address == null) {
       return urls;

@@ -76,7 +76,7 @@ public final class KnownMembers {
         .orElse(replica);
   }
 
-  /// Returns the address at which calls are passed on to a node; null: none.
+  /// Returns the address at which calls are passed on to a node, or null if it has none.
   @Nullable NetworkUrl url(long node) {
     return members.stream()
         .filter(member -> member.id() == node)

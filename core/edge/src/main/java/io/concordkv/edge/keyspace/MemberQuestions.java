@@ -35,8 +35,8 @@ public final class MemberQuestions {
     return Long.toUnsignedString(member).equals(received.get(ASKED));
   }
 
-  /// Returns a call of the same method as `received`, which is not started. Null: the member has no
-  /// address.
+  /// Returns a call of the same method as `received`, which is not started. Returns null if the
+  /// member has no address.
   public <A> @Nullable ClientCall<byte[], A> open(
       long member, ServerCall<?, A> received, CallOptions options) {
     var channel = channels.to(List.of(member));

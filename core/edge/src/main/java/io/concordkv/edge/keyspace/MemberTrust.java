@@ -57,7 +57,7 @@ public final class MemberTrust {
   /// The hashes are empty without such a certificate.
   private record Card(Bytes key, Bytes certificate, Bytes substitute) {}
 
-  /// @param ports the certificates of the ports for clients; null: none
+  /// @param ports the certificates of the ports for clients, or null if they have no TLS
   /// @param dialing for connections to the ports of other members
   public MemberTrust(
       MemberIntroductions introductions, @Nullable TlsContext ports, TlsSettings dialing) {

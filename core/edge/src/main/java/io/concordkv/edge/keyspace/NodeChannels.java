@@ -28,7 +28,7 @@ public final class NodeChannels implements AutoCloseable {
     this(members::url, dial);
   }
 
-  /// @param addresses returns the address of a node; null: unknown
+  /// @param addresses returns the address of a node, or null if it is unknown
   NodeChannels(
       LongFunction<@Nullable NetworkUrl> addresses, Function<NetworkUrl, ManagedChannel> dial) {
     this.addresses = addresses;
@@ -36,7 +36,7 @@ public final class NodeChannels implements AutoCloseable {
   }
 
   /// Returns the channel to one of `nodes`: to a connected one, or else to one that has not failed,
-  /// or else to any. Null: no address is known.
+  /// or else to any. Returns null if no address is known.
   ///
   /// If all have failed, the next calls dial them again.
   public @Nullable Channel to(List<Long> nodes) {

@@ -86,7 +86,8 @@ public final class PassedClients implements ServerInterceptor {
         headers);
   }
 
-  /// Returns the attributes of the call with its client; null: no member has signed the header.
+  /// Returns the attributes of the call with its client, or null if no member has signed the
+  /// header.
   private @Nullable Attributes proved(ServerCall<?, ?> call, Metadata headers) {
     var header = headers.get(HEADER);
     if (header == null || header.length < Long.BYTES + SIGNATURE_BYTES) {

@@ -58,7 +58,7 @@ public final class RequestProxy implements MetricSource {
 
   /// Internal.
   ///
-  /// @param frames carries small calls; null: gRPC carries all
+  /// @param frames carries small calls, or is null if gRPC carries all
   public RequestProxy(
       NodeChannels channels,
       @Nullable MemberCalls frames,
@@ -90,7 +90,8 @@ public final class RequestProxy implements MetricSource {
     return methodsOfShard(services, keyspace, () -> choice, raw);
   }
 
-  /// As [#methods], with the current choice of a shard. Internal.
+  /// Returns the methods of `services`. Each passes its calls on to the replica that the current
+  /// `choice` selects.
   public LocalMethods methodsOfShard(
       Collection<ServerServiceDefinition> services,
       String keyspace,
@@ -121,7 +122,7 @@ public final class RequestProxy implements MetricSource {
     return audited.apply(definition.build(), keyspace);
   }
 
-  /// As [#passedOn(MethodDescriptor, String, Supplier)], with responses as messages.
+  /// Returns a method that passes encoded requests on, and responds with messages.
   private <A> ServerMethodDefinition<byte[], A> withMessages(
       ServerMethodDefinition<?, A> method, String keyspace, Supplier<ReplicaChoice> choice) {
     var descriptor = method.getMethodDescriptor();

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /// The name `KEYSPACE/ID` of a shard. The routes of a server treat a shard of a sharded keyspace as
 /// a keyspace with this name. No keyspace has such a name.
 ///
-/// @param shard the id as the client sent it, which may be no number; null: the whole keyspace
+/// @param shard the id as the client sent it, which may be no number, or null for the whole
+///   keyspace
 public record ShardName(String keyspace, @Nullable String shard) {
   /// The request header that selects a shard of a keyspace.
   public static final String HEADER = "concord-shard";
@@ -21,7 +22,7 @@ public record ShardName(String keyspace, @Nullable String shard) {
 
   /// Returns the name that a keyspace and a header select.
   ///
-  /// @param shard null: the call has no such header
+  /// @param shard the header that selects a shard, or null if the call has none
   static String select(String keyspace, @Nullable String shard) {
     // A client cannot select a shard with the name of a keyspace.
     boolean plain = keyspace.indexOf(SEPARATOR) < 0;

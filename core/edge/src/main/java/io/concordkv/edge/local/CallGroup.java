@@ -52,7 +52,7 @@ public final class CallGroup {
 
   /// Starts a call whose responses a thread waits for. Close the result.
   ///
-  /// @param request the first request; null: a stream sends it later
+  /// @param request the first request, or null if a stream sends it later
   /// @throws StatusException the reason of [#end], if the group has ended
   public LocalAnswers open(
       LocalMethods methods,

@@ -95,7 +95,7 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
     return answer;
   }
 
-  /// As [#next(MethodDescriptor)], for any method.
+  /// Returns the next response of any method, or throws the status of the call if it has ended.
   public Object next() throws StatusException {
     try {
       if (taken && arrived.isEmpty()) {
@@ -157,7 +157,7 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
     end(Status.CANCELLED);
   }
 
-  /// As [#close()], with another status for the waiting thread.
+  /// Ends the call, if it is open. A waiting thread gets the status `why`.
   public void end(Status why) {
     LocalCall<?, ?> last;
     Runnable release;

@@ -29,7 +29,7 @@ public final class LocalMethods {
     return methods.get(fullName);
   }
 
-  /// Returns the method with this path in the JSON gateway; null: none has it.
+  /// Returns the method with this path in the JSON gateway, or null if none has it.
   public @Nullable ServerMethodDefinition<?, ?> at(String path) {
     for (var method : methods.values()) {
       if (MethodSpec.of(method.getMethodDescriptor()).paths().contains(path)) {

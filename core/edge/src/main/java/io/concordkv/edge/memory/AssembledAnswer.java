@@ -135,7 +135,7 @@ public final class AssembledAnswer implements AutoCloseable {
     return part(Long.MAX_VALUE);
   }
 
-  /// As [#part()]. A response above `mostBytes` fails with `ANSWER_TOO_LARGE`.
+  /// Returns an empty part. A response above `mostBytes` fails with `ANSWER_TOO_LARGE`.
   public synchronized Part part(long mostBytes) {
     return new Part(round, mostBytes);
   }
@@ -177,7 +177,7 @@ public final class AssembledAnswer implements AutoCloseable {
     trim(0);
   }
 
-  /// As [#trim()], but keeps up to `keptBytes` for further parts.
+  /// Frees the memory that no part has, except for up to `keptBytes` for further parts.
   public synchronized void trim(long keptBytes) {
     long spare = availableBytes - Math.max(usedBytes + keptBytes, AnswerMemory.SMALL_BYTES);
     if (spare > 0) {

@@ -69,7 +69,7 @@ public final class LimitTrailer {
     return trailers;
   }
 
-  /// As [#trailers], and logs a refusal.
+  /// Returns the trailers for a call that ends with `status`, and logs a refusal.
   public static Metadata report(MethodDescriptor<?, ?> method, Status status, Metadata trailers) {
     log(method, of(status));
     return trailers(status, trailers);

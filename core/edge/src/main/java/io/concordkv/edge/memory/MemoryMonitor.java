@@ -118,7 +118,8 @@ public final class MemoryMonitor {
     }
   }
 
-  /// As [CircuitBreaker#checkGrowth()].
+  /// Measures the memory at once if a crowded heap has grown, and blocks for that. See
+  /// [CircuitBreaker#checkGrowth()].
   void checkGrowth() {
     if (jvm.occupiedBytes() > Math.max(urgentBytes, harmlessBytes())) {
       var _ = check(true);

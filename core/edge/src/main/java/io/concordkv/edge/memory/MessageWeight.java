@@ -40,7 +40,7 @@ public final class MessageWeight {
             : fields(CodedInputStream.newInstance(message), type, 0));
   }
 
-  /// @param type null: an unknown group
+  /// @param type the type of the message, or null for an unknown group
   private static long fields(CodedInputStream input, @Nullable Descriptor type, int depth)
       throws IOException {
     if (depth > NetworkLimits.MESSAGE_DEPTH) {

@@ -41,7 +41,8 @@ public final class DurationHistogram {
     return doubling(firstSeconds, count, NANOS_PER_SECOND);
   }
 
-  /// As [#doubling(double, int)], for a text with another unit than seconds.
+  /// Returns `count` buckets, each with twice the bound of the one before, for a text with another
+  /// unit than seconds.
   static DurationHistogram doubling(double first, int count, double unit) {
     var bounds = new double[count];
     for (int i = 0; i < count; i++) {

@@ -10,7 +10,7 @@ public final class LogMetrics implements MetricSource {
 
   private final @Nullable AuditLog audit;
 
-  /// @param audit null: the server has none
+  /// @param audit the audit log, or null if the server has none
   public LogMetrics(@Nullable AuditLog audit) {
     this.audit = audit;
   }

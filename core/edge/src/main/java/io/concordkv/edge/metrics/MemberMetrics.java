@@ -62,7 +62,7 @@ public final class MemberMetrics {
     return logSyncs;
   }
 
-  /// As [#logSyncs], in finer buckets than those of etcd.
+  /// The durations of syncs of the log, in finer buckets than those of etcd.
   public LatencyCounts fineLogSyncs() {
     return fineLogSyncs;
   }

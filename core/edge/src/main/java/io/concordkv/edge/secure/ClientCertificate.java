@@ -29,12 +29,13 @@ public final class ClientCertificate {
     return call.getAttributes().get(COMMON_NAME);
   }
 
-  /// As [#commonName(ServerCall)], for the attributes of a connection.
+  /// Returns the common name of the client's verified certificate from the attributes of a
+  /// connection, or null if it has none.
   public static @Nullable String commonName(Attributes connection) {
     return connection.get(COMMON_NAME);
   }
 
-  /// As [#commonName(ServerCall)], after [#keep].
+  /// Returns the common name that [#keep] has stored with `channel`, or null if there is none.
   public static @Nullable String commonName(Channel channel) {
     return channel.attr(OF_CHANNEL).get();
   }
@@ -44,7 +45,8 @@ public final class ClientCertificate {
     channel.attr(OF_CHANNEL).set(commonName(connection));
   }
 
-  /// Returns the keyspace and the user that the certificate is bound to; null: it is not bound.
+  /// Returns the keyspace and the user that the certificate is bound to, or null if it is not
+  /// bound.
   public static @Nullable BoundCertificate binding(ServerCall<?, ?> call) {
     return call.getAttributes().get(BOUND);
   }

@@ -21,7 +21,7 @@ public record PassedClient(String address, String userAgent, long member) {
     return call.getAttributes().get(KEY);
   }
 
-  /// Returns the address of the client of any call; empty: unknown.
+  /// Returns the address of the client of any call, or an empty text if it is unknown.
   public static String addressOf(ServerCall<?, ?> call) {
     var passed = of(call);
     if (passed != null) {
@@ -30,7 +30,7 @@ public record PassedClient(String address, String userAgent, long member) {
     return textOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
   }
 
-  /// Returns the user agent of the client of any call; empty: unknown.
+  /// Returns the user agent of the client of any call, or an empty text if it is unknown.
   public static String userAgentOf(ServerCall<?, ?> call) {
     var passed = of(call);
     var connection = ClientConnection.of(call.getAttributes());
@@ -45,7 +45,7 @@ public record PassedClient(String address, String userAgent, long member) {
 
   /// Returns the attributes of the connection of a member, with this client in its place.
   ///
-  /// @param commonName that of the certificate of the client; empty: none
+  /// @param commonName the common name of the client's certificate, or empty if it has none
   public Attributes replace(Attributes connection, String commonName) {
     return ClientCertificate.with(connection, commonName).toBuilder().set(KEY, this).build();
   }

@@ -118,7 +118,7 @@ public final class MergedRange {
     return request.toBuilder().setKeysOnly(request.getKeysOnly() && !sortsValues());
   }
 
-  /// The first `limit` pairs in the order of the keys; 0: all.
+  /// The first `limit` pairs in the order of the keys, or all pairs if `limit` is 0.
   private List<KeyValue> scan(long limit) throws StatusException {
     var plain = part().clearSortOrder().clearSortTarget().setLimit(limit).build();
     var pairs = new ArrayList<KeyValue>();

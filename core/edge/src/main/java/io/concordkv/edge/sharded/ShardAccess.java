@@ -98,7 +98,8 @@ public final class ShardAccess {
     return RefusedCalls.allBut(kept.build(), logins, ScopedServices.refusal(MethodScope.USERS));
   }
 
-  /// As [#guard], for the services of one shard with the keys of `range`.
+  /// Returns `service` of one shard with calls that need a user of the default keyspace, and that
+  /// may use only the keys of `range`.
   public ServerServiceDefinition guard(ServerServiceDefinition service, ShardRange range) {
     return guard(ServerInterceptors.intercept(service, new OwnKeysOnly(range)));
   }

@@ -77,8 +77,8 @@ public final class ShardOutages {
     });
   }
 
-  /// The latest time at which the current call can still tell its client why it fails; null: it has
-  /// no deadline, or too short a one.
+  /// The latest time at which the current call can still tell its client why it fails, or null if
+  /// it has no deadline, or too short a one.
   private static @Nullable Deadline cutoff() {
     var deadline = Context.current().getDeadline();
     long timeout = deadline == null ? 0 : deadline.timeRemaining(TimeUnit.NANOSECONDS);

@@ -139,7 +139,8 @@ public final class ShardRequests {
     return start(ShardName.of(keyspace, shard), method, request, null);
   }
 
-  /// As [#start(long, MethodDescriptor, MessageLite)], for a part of an assembled response.
+  /// Sends a request for a part of an assembled response, and returns without its responses. Close
+  /// the result.
   <A> Answers<A> start(
       long shard, MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer.Part part)
       throws StatusException {
@@ -190,7 +191,8 @@ public final class ShardRequests {
     return all(shards, method, request, null);
   }
 
-  /// As [#all(List, MethodDescriptor, MessageLite)], for responses that count in `memory`.
+  /// Sends the same request to several shards, and returns their responses in this order. They
+  /// count in `memory`. Blocks, so use it on a virtual thread.
   <A> List<A> all(
       List<Long> shards,
       MethodDescriptor<?, A> method,
@@ -255,8 +257,8 @@ public final class ShardRequests {
         });
   }
 
-  /// As [#each(List, MethodDescriptor, MessageLite, AssembledAnswer)], without the responses of the
-  /// shards whose failures `failures` has taken.
+  /// Executes a request once in each shard, or in its descendants. The responses have any order,
+  /// and lack the shards whose failures `failures` has taken.
   <A> List<A> each(
       List<Long> shards,
       MethodDescriptor<?, A> method,
@@ -342,7 +344,7 @@ public final class ShardRequests {
     }
   }
 
-  /// The time until the client's deadline; [Long#MAX_VALUE]: it has none.
+  /// The time until the client's deadline, or [Long#MAX_VALUE] if it has none.
   long remainingNanos() {
     return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
   }

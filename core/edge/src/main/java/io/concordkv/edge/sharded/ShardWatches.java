@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// So a watch of quiet keys never resumes at a compacted revision.
 public final class ShardWatches {
   /// The header of a watch stream that wants these reports. They are progress notifications whose
-  /// `compact_revision` is the shard's. Older releases ignore it.
+  /// `compact_revision` is the shard's.
   public static final Metadata.Key<String> POSITIONS =
       Metadata.Key.of("concord-positions", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -49,7 +49,8 @@ public final class ShardWatches {
 
     /// The watch continues in `halves`. Returns their consumers, in this order.
     ///
-    /// @param position negative: the watch has not begun, so each half sends a first response
+    /// @param position is negative if the watch has not begun, so that each half sends a first
+    ///   response
     default List<Sink> divide(List<ShardDescriptor> halves, long position) throws StatusException {
       return Collections.nCopies(halves.size(), this);
     }

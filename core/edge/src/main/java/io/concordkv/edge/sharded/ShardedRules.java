@@ -107,7 +107,7 @@ public final class ShardedRules {
     }
   }
 
-  /// Returns the reason why a range over several shards cannot be watched; null: it can.
+  /// Returns the reason why a range over several shards cannot be watched, or null if it can.
   public static @Nullable String refusal(WatchCreateRequest request) {
     if (request.getStartRevision() != 0) {
       return refusal(

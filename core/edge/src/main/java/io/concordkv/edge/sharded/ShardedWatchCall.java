@@ -207,7 +207,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
     /// The lowest revision from which the client would resume the watch.
     private long resumeRevision;
 
-    /// The latest progress notification that the client needs to resume; null: it needs none.
+    /// The latest progress notification that the client needs to resume, or null if it needs none.
     private @Nullable WatchResponse withheld;
 
     /// Whether it has one shard, and so the revisions of etcd.

@@ -30,7 +30,7 @@ public final class SplitRetries {
   private final BooleanSupplier ended;
   private final LongSupplier remainingNanos;
 
-  /// The time of the first failure; 0: there was none.
+  /// The time of the first failure, or 0 if there was none.
   private long startNanos;
 
   public SplitRetries(UnaryCall<?> call) {
@@ -76,7 +76,8 @@ public final class SplitRetries {
         .withDescription(code.message() + text.substring(text.indexOf(head) + head.length()));
   }
 
-  /// As [#await], for a request to one shard that changes nothing.
+  /// Waits before the next attempt of a request to one shard that changes nothing, or throws if
+  /// there is to be none. Blocks.
   ///
   /// @param splits whether the caller also waits for the end of a split
   void awaitShard(StatusException failed, boolean splits) throws StatusException {

@@ -73,7 +73,7 @@ public final class PrimaryGate implements ServerInterceptor, ServerFeature {
   /// A witness knows no generation, and must not look like a rebuilt cluster.
   private volatile boolean witness;
 
-  /// Why this new cluster serves nobody; empty: it serves.
+  /// Why this new cluster serves nobody, or empty if it serves.
   private volatile String waiting = "";
 
   public PrimaryGate(LocalShards shards, Standby standby, ClientConnections connections) {

@@ -133,7 +133,8 @@ public final class MethodSpec<Q extends Message, A> implements ProtoMethodDescri
     return with(copy -> copy.members = serving);
   }
 
-  /// As [#servedBy(ServingMembers)], for the matching requests of a unary method. Voters serve all.
+  /// Sets the members that serve the matching requests of a unary method. Voters serve all
+  /// requests.
   public MethodSpec<Q, A> servedBy(ServingMembers serving, Predicate<Q> requests) {
     return servedBy(serving).with(copy -> copy.membersIf = requests);
   }
@@ -210,7 +211,7 @@ public final class MethodSpec<Q extends Message, A> implements ProtoMethodDescri
 
   /// Whether a call with this encoded request is known to change nothing.
   ///
-  /// @param request null: it has not arrived
+  /// @param request the encoded request, or null if it has not arrived
   public boolean onlyReads(byte @Nullable [] request) {
     try {
       return (effect == Effect.BY_REQUEST && request != null)

@@ -117,7 +117,8 @@ public final class KeyspaceCalls {
         granted -> done.accept(granted.getID()));
   }
 
-  /// As [#call(String, long, MethodDescriptor, MessageLite, Consumer)], for a part of a response.
+  /// Calls a method of a keyspace for a part of a response. `done` gets the response, unless a call
+  /// has failed before.
   <A> void read(
       String keyspace,
       long shard,

@@ -75,7 +75,7 @@ public final class PointRead {
   /// By the name of the keyspace.
   private final Map<String, ShardRouter> routers = new HashMap<>();
 
-  /// The revisions of one point in time, by shard. Empty: the read takes the newest ones.
+  /// The revisions of one point in time, by shard. If it is empty, the read takes the newest ones.
   private Map<Long, Long> revisions = Map.of();
 
   /// The reads of the current attempt, one for each range.
@@ -163,7 +163,7 @@ public final class PointRead {
     return calls.keyspace(range.getKeyspace());
   }
 
-  /// The revision to read; 0: the newest.
+  /// The revision to read, or 0 for the newest.
   private long revision(String keyspace, long shard) {
     if (revisions.isEmpty()) {
       return 0;

@@ -49,7 +49,7 @@ final class RangeReading {
   }
 
   /// @param keyspace the name of the keyspace, also if `range` means the selected one
-  /// @param limit maximum number of pairs; 0: none
+  /// @param limit the maximum number of pairs, or 0 for no limit
   RangeReading(KeyRange range, String keyspace, List<Long> shards, long limit) {
     this.range = range;
     this.keyspace = keyspace;
@@ -139,7 +139,7 @@ final class RangeReading {
     return result.build();
   }
 
-  /// The revision at which a shard was read; 0: it was not.
+  /// The revision at which a shard was read, or 0 if it was not read.
   long revision(long shard) {
     return parts.stream()
         .filter(part -> part.shard == shard)

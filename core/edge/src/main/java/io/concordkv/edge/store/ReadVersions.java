@@ -39,7 +39,8 @@ final class ReadVersions {
             .build();
   }
 
-  /// As [#check], for the set of keys in a range: their values may have changed.
+  /// The request whose response shows whether a range still has the same keys. Their values may
+  /// have changed.
   static RangeRequest checkKeys(ReadVersion version) {
     return check(version).toBuilder()
         .clearMinModRevision()

@@ -26,7 +26,7 @@ final class ShardQueries {
 
   /// The revisions to read.
   interface Revisions {
-    /// @return 0: the newest
+    /// @return the revision to read, or 0 for the newest
     long of(String keyspace, long shard);
   }
 

@@ -254,7 +254,7 @@ public final class StoreGateway {
   /// change them. A commit without writes locks the ranges in all shards. While it has all locks,
   /// no range changes, and each shard tells its revision.
   ///
-  /// @param found gets the revisions by shard; none if the coordinator runs an earlier release
+  /// @param found gets the revisions by shard, or none if the coordinator does not know them
   void pointInTime(
       List<KeyRange> ranges,
       KeyspaceCalls calls,
@@ -293,8 +293,8 @@ public final class StoreGateway {
         });
   }
 
-  /// As [#pointInTime], for all keys of one keyspace. It pauses the keyspace's commits for a
-  /// moment, and checks no permission.
+  /// Finds revisions at which all keys of one keyspace are true at one point in time. It pauses the
+  /// keyspace's commits for a moment, and checks no permission.
   ///
   /// @param found gets the revisions by shard; none after a failure, or if a shard was split
   void cut(ShardRouter router, Consumer<Map<Long, Long>> found) {
@@ -340,7 +340,8 @@ public final class StoreGateway {
         });
   }
 
-  /// As [#identify]. The caller must also be the user of each lock of the transaction.
+  /// Asks all keyspaces at once for the user of their part. The caller must also be the user of
+  /// each lock of the transaction.
   private void identifyOwner(
       @Nullable TransactionRank rank,
       List<String> names,

@@ -5,7 +5,7 @@ import io.concordkv.base.Check;
 /// The destination and the sampling of traces.
 ///
 /// @param host with `port`, the collector, which speaks OTLP over gRPC without TLS
-/// @param instanceId empty: none
+/// @param instanceId the id of this member in the traces, or empty for none
 /// @param samplesPerMillion applies to calls without a `traceparent`. Others follow their parent
 public record TracingRules(
     String host, int port, String serviceName, String instanceId, int samplesPerMillion) {

@@ -82,7 +82,7 @@ public final class BackupMessages {
         .setPlan(ByteString.copyFrom(plan.finish().toByteBuffer()));
   }
 
-  /// The time of the newest saved state in any target; 0: there is none.
+  /// The time of the newest saved state in any target, or 0 if there is none.
   public static long savedMillis(BackupStatusResponse status) {
     return status.getSchedulesList().stream()
         .mapToLong(BackupTargetStatus::getSavedMillis)

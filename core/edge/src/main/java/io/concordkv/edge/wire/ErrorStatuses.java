@@ -32,8 +32,8 @@ public final class ErrorStatuses {
     return Objects.requireNonNull(BY_CODE.get(code));
   }
 
-  /// As [#of(ErrorCode)]. If the message of `error` adds a detail to the text of the code, the
-  /// status has it too. The name of the limit behind `too many requests` is in the cause.
+  /// Returns the status of an error. If the message of `error` adds a detail to the text of the
+  /// code, the status has it too. The name of the limit behind `too many requests` is in the cause.
   public static Status of(ConcordException error) {
     var status = of(error.code());
     var message = error.getMessage();
@@ -50,8 +50,8 @@ public final class ErrorStatuses {
         : status;
   }
 
-  /// The code of a status, also of one from another member or with added details; null: it has
-  /// none.
+  /// The code of a status, also of one from another member or with added details. Returns null if
+  /// it has none.
   public static @Nullable ErrorCode codeOf(Status status) {
     var described = status.getDescription();
     if (described == null) {

@@ -26,7 +26,8 @@ public final class StalenessHeader {
     }
   }
 
-  /// The bound in nanoseconds; 0: none. Fails with a [ConcordException] if it is malformed.
+  /// The bound in nanoseconds, or 0 if there is none. Fails with a [ConcordException] if it is
+  /// malformed.
   public static long nanos(Metadata headers) {
     var text = headers.get(KEY);
     try {

@@ -15,7 +15,7 @@ public final class StreamedRanges {
 
   private StreamedRanges() {}
 
-  /// Returns the status for a query that no stream can respond; null: it can.
+  /// Returns the status for a query that no stream can serve, or null if one can.
   public static @Nullable Status refusal(RangeQuery query) {
     if (sorted(query)) {
       return SORTED;

@@ -76,7 +76,8 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
     arrived.run();
   }
 
-  /// Null: changes are missing, because of a compaction or of their size.
+  /// Returns the waiting changes, or null if some are missing because of a compaction or of their
+  /// size.
   synchronized @Nullable Batch take() {
     var batch = lost ? null : new Batch(events, revision, waitingBytes);
 

@@ -91,7 +91,7 @@ final class IndexFollower {
     }
   }
 
-  /// As [FollowedChanges#lag]; 0 during a comparison.
+  /// The revisions from the oldest waiting change to the newest one, or 0 during a comparison.
   long lag() {
     var changes = followed;
     return changes == null ? 0 : changes.lag();

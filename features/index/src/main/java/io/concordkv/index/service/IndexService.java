@@ -188,7 +188,7 @@ public final class IndexService implements ServerFeature {
     /// Keeps the queue of the threads short, so that the keyspaces share the threads fairly.
     private final Semaphore turns = new Semaphore(IndexThreads.COUNT, true);
 
-    /// @param shard 0: a sharded keyspace
+    /// @param shard the id of the shard, or 0 for a whole sharded keyspace
     Calls(
         String keyspace,
         long shard,

@@ -48,7 +48,7 @@ final class PublishedViews {
   }
 
   /// Waits for a version with `mark`. Returns the newest one, which may be older after `patience`.
-  /// Null: the index is being built.
+  /// Returns null while the index is being built.
   synchronized @Nullable Version await(IndexedKeys.Mark mark, Duration patience)
       throws InterruptedException {
     long end = System.nanoTime() + patience.toNanos();
@@ -97,7 +97,7 @@ final class PublishedViews {
     return wanted.stream().anyMatch(test);
   }
 
-  /// @param next null: the index cannot serve
+  /// @param next the new version, or null if the index cannot serve
   void publish(@Nullable Version next) throws IOException {
     Version old;
     synchronized (this) {

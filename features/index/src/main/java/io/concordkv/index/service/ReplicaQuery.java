@@ -136,7 +136,7 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
     return 2L * answer.getSerializedSize() + OBJECT_BYTES * objects;
   }
 
-  /// Null: all keys of the span.
+  /// Returns the parts of `span` that the caller may read, or null if it may read all keys.
   private @Nullable List<TermRange> readable(Span span) {
     var parts = call.readable(span);
     if (parts.isEmpty()) {

@@ -90,7 +90,7 @@ public final class WordAnalyzer extends Analyzer {
     this.language = language;
   }
 
-  /// @param language empty: no stemming
+  /// @param language the language for stemming, or empty for none
   public static WordAnalyzer of(String language) {
     return SHARED.computeIfAbsent(language, WordAnalyzer::new);
   }

@@ -169,8 +169,8 @@ record KnownCluster(
         && (member.getState() == State.UP || member.getState() == State.CONNECTED);
   }
 
-  /// Returns the leader of the latest term that has one; 0: none. The word of a follower counts
-  /// only for a leader that runs and has sent no report.
+  /// Returns the leader of the latest term that has one, or 0 if there is none. The word of a
+  /// follower counts only for a leader that runs and has sent no report.
   private static long leader(
       List<ShardDescription> replicas, Map<Long, MemberDescription.Builder> described) {
     return replicas.stream()

@@ -23,7 +23,7 @@ public final class OwnCertificates {
   private final MemberTls member;
   private volatile Optional<String> latestRejection = Optional.empty();
 
-  /// @param clients the context of the ports for clients; null: they have no TLS
+  /// @param clients the context of the ports for clients, or null if they have no TLS
   public OwnCertificates(@Nullable TlsContext clients, MemberTls member) {
     this.member = member;
     if (clients != null) {

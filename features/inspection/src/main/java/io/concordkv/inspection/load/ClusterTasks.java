@@ -12,10 +12,10 @@ import java.util.stream.Collectors;
 /// The states of the whole cluster whose changes are events: its restore, its upgrade, and its role
 /// as primary or standby.
 ///
-/// @param restore the number of the latest restore; 0: none
+/// @param restore the number of the latest restore, or 0 if there was none
 /// @param restored words for its keyspaces and its backup, as far as they are known while it runs
-/// @param failure why it was cancelled; empty: it was not
-/// @param rollbackFormat the format to which the cluster can roll back; 0: none
+/// @param failure why it was cancelled, or empty if it was not
+/// @param rollbackFormat the format to which the cluster can roll back, or 0 if it cannot
 record ClusterTasks(
     long restore,
     boolean restoring,

@@ -48,7 +48,7 @@ final class HotKeySketch {
     return ThreadLocalRandom.current().nextInt(now) == 0 ? now : 0;
   }
 
-  /// @param shard 0: none
+  /// @param shard the shard of the keys, or 0 for none
   /// @param bytes of the request and the response
   synchronized void add(long nanos, int drawn, List<TouchedKey> keys, long shard, long bytes) {
     advance(nanos);

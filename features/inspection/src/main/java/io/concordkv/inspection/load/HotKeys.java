@@ -49,7 +49,7 @@ final class HotKeys {
 
   /// Counts a successful call.
   ///
-  /// @param shard 0: the keyspace is not sharded
+  /// @param shard the shard of the request, or 0 if the keyspace is not sharded
   void add(String keyspace, long shard, Message request, MessageLite answer) {
     long now = clock.getAsLong();
     if (now - expiryNanos > 0) {

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 
 /// The states of a replica whose changes are events.
 ///
-/// @param leader 0: none
+/// @param leader the id of the leader, or 0 if there is none
 /// @param alarms at most 16
 /// @param damages at most 4 lines
 record ShardFacts(

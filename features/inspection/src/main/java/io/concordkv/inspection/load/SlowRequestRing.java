@@ -45,7 +45,7 @@ final class SlowRequestRing {
 
   /// The newest requests first.
   ///
-  /// @param limit unsigned; 0: the most
+  /// @param limit the unsigned number of requests, or 0 for the maximum
   static List<SlowRequest> newest(Stream<SlowRequest> requests, int limit) {
     return requests
         .sorted(Comparator.comparingLong(SlowRequest::getTimeMillis).reversed())

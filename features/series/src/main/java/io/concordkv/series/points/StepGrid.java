@@ -16,13 +16,13 @@ public final class StepGrid {
 
   /// Fails with `BAD_SERIES` for an unknown zone.
   ///
-  /// @param zone empty: UTC
+  /// @param zone the name of the zone, or empty for UTC
   public StepGrid(long stepMillis, String zone) {
     this.stepMillis = stepMillis;
     this.zone = zone(zone);
   }
 
-  /// Reads the name of a zone, in any case. Empty: UTC. Fails with `BAD_SERIES`.
+  /// Reads the name of a zone, in any case. An empty name means UTC. Fails with `BAD_SERIES`.
   public static ZoneId zone(String zone) {
     return ZoneNames.find(zone)
         .orElseThrow(() ->

@@ -50,7 +50,7 @@ final class RemoteCalls implements AutoCloseable {
     memory = gateway.memory().open();
   }
 
-  /// The value of a header; empty: none.
+  /// The value of a header, or empty if it is absent.
   String header(String name) {
     return request.headers().stream()
         .filter(each -> each.getKey().equalsIgnoreCase(name))

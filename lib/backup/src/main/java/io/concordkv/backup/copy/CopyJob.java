@@ -45,7 +45,7 @@ public final class CopyJob {
 
     /// A call to the source has failed, and will be repeated.
     ///
-    /// @param shard 0: no particular one
+    /// @param shard the shard that has failed, or 0 for no particular one
     default void sourceFailed(long shard, ConcordException error) {}
 
     /// A call to the destination has failed, and the job will begin again.

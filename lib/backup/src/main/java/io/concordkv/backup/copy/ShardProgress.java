@@ -45,6 +45,7 @@ final class ShardProgress {
   /// Items that wait for a survey.
   List<JournalItem> unsurveyed = List.of();
 
+  /// Whether a running survey includes this shard, so that no second one starts for it.
   boolean inSurvey;
 
   ShardProgress(long id, long position) {

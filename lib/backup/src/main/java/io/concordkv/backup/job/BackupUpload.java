@@ -42,6 +42,7 @@ public final class BackupUpload {
   /// The size of the items that this backup has got.
   private long copiedBytes;
 
+  /// The confirmations so far that have found no time outside a gap.
   private int confirmations;
 
   /// Whether the backup can be restored.
@@ -66,7 +67,7 @@ public final class BackupUpload {
 
   /// Starts the job.
   ///
-  /// @param continuous false: it stops when the backup is complete
+  /// @param continuous is false if the upload stops when the backup is complete
   public BackupUpload(
       Env env,
       JournalSource source,
@@ -163,8 +164,8 @@ public final class BackupUpload {
     failures.values().removeIf(each -> clock.nanos() - each.lastNanos > RELATED_NANOS);
   }
 
-  /// A failure of the target, or one of the source that has lasted for `patience`; null: none. A
-  /// new backup has the same time to appear in the listings of the target.
+  /// A failure of the target, or one of the source that has lasted for `patience`. Returns null if
+  /// there is none. A new backup has the same time to appear in the listings of the target.
   public @Nullable ConcordException problem(Duration patience) {
     forgetOldFailures();
     if (destinationError == null
@@ -188,7 +189,7 @@ public final class BackupUpload {
     return complete ? destination.saved() : null;
   }
 
-  /// As [#saved], with the restorable times.
+  /// The state of the backup with its restorable times, or null until this job has confirmed it.
   public RepositoryDestination.@Nullable State state() {
     return complete ? destination.state() : null;
   }
@@ -203,7 +204,8 @@ public final class BackupUpload {
     return hashed;
   }
 
-  /// A restore to this time has each write that was acknowledged before it; 0: unknown.
+  /// The time to which a restore has each write that was acknowledged before it, or 0 if it is
+  /// unknown.
   public long savedMillis() {
     return destination.savedMillis();
   }

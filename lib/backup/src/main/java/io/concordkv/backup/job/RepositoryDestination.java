@@ -38,7 +38,7 @@ public final class RepositoryDestination implements DatedDestination {
   private final RepositoryWorker worker;
   private final RepositoryClaim claim;
 
-  /// The backup to continue; empty: a new one.
+  /// The backup to continue, or empty for a new one.
   private final String resumed;
 
   private final List<String> skipped;
@@ -132,7 +132,7 @@ public final class RepositoryDestination implements DatedDestination {
     this.onGap = onGap;
   }
 
-  /// The state after the last commit; null: the backup is not complete.
+  /// The state after the last commit, or null if the backup is not complete.
   public @Nullable Saved saved() {
     return state == null ? null : state.saved;
   }
@@ -145,12 +145,12 @@ public final class RepositoryDestination implements DatedDestination {
     return !resumed.isEmpty();
   }
 
-  /// The reason why a reader would not find all uploads; empty: none.
+  /// The reason why a reader would not find all uploads, or empty if there is none.
   String doubt() {
     return doubt;
   }
 
-  /// The last confirmed time that is restorable; 0: none.
+  /// The last confirmed time that is restorable, or 0 if there is none.
   long savedMillis() {
     return savedMillis;
   }

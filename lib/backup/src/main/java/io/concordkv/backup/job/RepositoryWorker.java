@@ -56,7 +56,8 @@ public record RepositoryWorker(Env env, Workers workers, Repository repository) 
     }
   }
 
-  /// As [#repeat], with pauses in which uploads have the worker to themselves.
+  /// Repeats `step` until it returns false, with pauses in which uploads have the worker to
+  /// themselves.
   public void repeatSlowly(
       Supplier<Boolean> step, BooleanSupplier wanted, Completion<Boolean> reply) {
     if (!wanted.getAsBoolean()) {

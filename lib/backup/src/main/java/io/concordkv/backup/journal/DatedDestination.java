@@ -15,6 +15,6 @@ public interface DatedDestination extends JournalDestination {
   /// Records that the committed cut has each write that was acknowledged before `millis`. It fails
   /// unless the target still has the cut.
   ///
-  /// @param reply false: the destination needs a later time, as soon as possible
+  /// @param reply gets false if the destination needs a later time, as soon as possible
   void confirm(long millis, Completion<Boolean> reply);
 }

@@ -8,8 +8,9 @@ import java.util.HexFormat;
 ///
 /// A *history* is one sequence of changes of a keyspace. Within it, a revision has one meaning.
 ///
-/// @param founding differs for each founding of a cluster, and never changes; 0: the cluster has no
-///   ids yet, because it is new, or was stored by format 5 or earlier and is not finalized
+/// @param founding differs for each founding of a cluster, and never changes. It is 0 if the
+///   cluster has no ids yet, because it is new, or was stored by format 5 or earlier and is not
+///   finalized
 /// @param lineage the seed of the histories of all keyspaces beside `default`. Primary and standby
 ///   have the same one
 /// @param defaultHistory the history of `default`. It equals `founding` until its first change
@@ -27,8 +28,8 @@ public record HistoryIds(long founding, long lineage, long defaultHistory, boole
     return (founding & 1) == 1;
   }
 
-  /// The history of the keyspace with this number, which no other one of the lineage has; 0:
-  /// unknown.
+  /// The history of the keyspace with this number, which no other one of the lineage has, or 0 if
+  /// it is unknown.
   public long historyOf(int cursorId) {
     return isKnown() ? mix(lineage, cursorId) : 0;
   }

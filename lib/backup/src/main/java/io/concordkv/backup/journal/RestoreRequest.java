@@ -3,12 +3,11 @@ package io.concordkv.backup.journal;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The choices of the operator for a restore. They travel in the id of the plan, which older
-/// releases store and compare without reading it.
+/// The choices of the operator for a restore. They travel in the id of the plan.
 ///
 /// @param backup the id of the backup
 /// @param millis the time of the restored state
-/// @param original the saved name of a single keyspace; empty: all keyspaces are restored
+/// @param original the saved name of a single keyspace, or empty if all keyspaces are restored
 /// @param options a digest of the options that have selected the state
 /// @param shards a digest of the restored shards and of their new names, with any [#floor] as a
 ///   suffix
@@ -27,7 +26,8 @@ public record RestoreRequest(
     /// Those that protect the replaced keyspace, or the original of a copy; otherwise the saved
     /// ones.
     PRESENT,
-    /// As [#PRESENT], but the original of a copy does not count.
+    /// Those that protect the replaced keyspace, or otherwise the saved ones. The original of a
+    /// copy does not count.
     TARGET,
     /// Those of the backup.
     SAVED
@@ -47,7 +47,7 @@ public record RestoreRequest(
         : null;
   }
 
-  /// The least position and bumped revision after the restore; 0: none.
+  /// The least position and bumped revision after the restore, or 0 if there is no such bound.
   public long floor() {
     var found = FLOOR.matcher(shards);
     return found.find() ? Long.parseLong(found.group(1)) : 0;

@@ -21,12 +21,13 @@ final class BackupBranch {
   final String backup;
   final long cluster;
 
-  /// The id of the repository at its start; 0: unknown.
+  /// The id of the repository at its start, or 0 if it is unknown.
   final long repositoryId;
 
   final boolean adopts;
 
-  /// As [SaveRecords#after]. Also empty if they are damaged.
+  /// The records of the cluster just after it has recorded this backup, or empty if they are
+  /// missing or damaged.
   final Optional<SaveRecords> records;
 
   private final Repository repository;

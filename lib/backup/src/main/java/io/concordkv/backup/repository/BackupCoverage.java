@@ -46,8 +46,9 @@ public record BackupCoverage(
     return gaps;
   }
 
-  /// As [#gapsOf], for backups in [order][BackupOrder]. If the last one is continuous, backups that
-  /// begin after its end have times from a wrong clock, and end no gap.
+  /// The periods that none of the backups in [order][BackupOrder] covers, although a continuous one
+  /// was meant to. If the last one is continuous, backups that begin after its end have times from
+  /// a wrong clock, and end no gap.
   public static List<BackupIndex.Gap> gapsInOrder(List<BackupCoverage> backups) {
     var ended =
         IntStream.range(0, backups.size())

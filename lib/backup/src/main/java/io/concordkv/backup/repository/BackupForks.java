@@ -107,7 +107,7 @@ public final class BackupForks {
 
   /// The forks among which a reader of `backup` would choose.
   ///
-  /// @param backup an id or a branch; empty: any backup
+  /// @param backup an id or a branch, or empty for any backup
   static BackupForks choices(Repository repository, String backup) {
     return backup.isEmpty()
         ? of(repository)
@@ -185,7 +185,7 @@ public final class BackupForks {
     return endMillis(fork) == OPEN;
   }
 
-  /// Describes the open forks and the next step; empty: there is none.
+  /// Describes the open forks and the next step, or is empty if none is open.
   public Optional<String> problem() {
     return describe(this::isOpen)
         .map(text ->
@@ -193,7 +193,7 @@ public final class BackupForks {
                 + ". Pruning keeps them until the right cluster runs `concord backup schedule NAME --adopt` or `concord backup save --adopt`");
   }
 
-  /// Describes the forks that an adoption has ended; empty: there is none.
+  /// Describes the forks that an adoption has ended, or is empty if there is none.
   public Optional<String> history() {
     return describe(fork -> !isOpen(fork));
   }

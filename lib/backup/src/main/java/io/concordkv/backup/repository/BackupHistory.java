@@ -38,7 +38,7 @@ public final class BackupHistory {
   /// The periods in which the times of records contradict those of the indexes.
   final GapRecorder misdated = new GapRecorder(List.of(), ShardPositions.NONE, 0);
 
-  /// Another backup that has a different state at the requested time; empty: none.
+  /// Another backup that has a different state at the requested time, or empty if there is none.
   String rival = "";
 
   /// The last index at or before the requested time, and the last one of all.
@@ -47,7 +47,7 @@ public final class BackupHistory {
   /// The last intact index.
   BackupIndex newest;
 
-  /// The reason why later indexes are missing; null: none is.
+  /// The reason why later indexes are missing, or null if none is missing.
   @Nullable BackupException damage;
 
   /// It has each write from before this time, outside its gaps.

@@ -37,13 +37,15 @@ public record BackupIndex(
 
   /// A period in which changes may be missing. Both of its ends are restorable.
   ///
-  /// @param shards those that it concerns; empty: any. 0 is one of a keyspace that no catalog has
+  /// @param shards the shards that it concerns, or empty for any. The id 0 stands for a shard of a
+  ///   keyspace that no catalog has
   public record Gap(long fromMillis, long toMillis, List<Long> shards) {
+    /// A gap that may concern any shard.
     public static Gap between(long fromMillis, long toMillis) {
       return new Gap(fromMillis, toMillis, List.of());
     }
 
-    /// Whether it exceeds the moment that each new, split or dropped shard causes.
+    /// Whether the gap exceeds 5 s. Creating, splitting or dropping a shard causes a shorter one.
     public boolean isLong() {
       return toMillis - fromMillis > 5000;
     }

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// The complete backups of a repository in the order of their starts. Internal.
 ///
 /// An id is a reading of a wall clock, so it only decides if there is no other evidence. A first
-/// index lists the earlier backups that have higher ids. For the backups of older releases, the
-/// histories and the positions of the shards decide. [#doubt] reports an order that rests on
-/// contradicted times.
+/// index lists the earlier backups that have higher ids. For a backup that was stored by format 9
+/// or earlier without this list, the histories and the positions of the shards decide. [#doubt]
+/// reports an order that rests on contradicted times.
 public final class BackupOrder {
   private static final int AHEAD_INDEXES = 32;
 
@@ -36,7 +36,7 @@ public final class BackupOrder {
 
   private final TreeSet<String> adoptions = new TreeSet<>();
 
-  /// The newest backup of the last schedule; empty: unknown.
+  /// The newest backup of the last schedule, or empty if it is unknown.
   private final String scheduled;
 
   /// The time of its last lease renewal.
@@ -255,7 +255,7 @@ public final class BackupOrder {
         .min(Long::compare);
   }
 
-  /// The median time between the starts of two backups; 0: there are fewer than two.
+  /// The median time between the starts of two backups, or 0 if there are fewer than two.
   public long usualIntervalMillis() {
     var times = starts.values().stream().mapToLong(Start::millis).sorted().toArray();
     var intervals =

@@ -23,7 +23,7 @@ public final class BackupPruner {
   private final ArrayDeque<String> backups = new ArrayDeque<>();
   private final ArrayDeque<String> objects = new ArrayDeque<>();
 
-  /// The backup that is being deleted; empty: none.
+  /// The backup that is being deleted, or empty if there is none.
   private String current = "";
 
   /// Its objects from all listings so far. A listing may be cut, or have deleted objects.

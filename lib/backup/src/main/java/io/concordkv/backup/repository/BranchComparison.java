@@ -49,7 +49,8 @@ final class BranchComparison {
   static boolean breaksWith(BackupBranch earlier, BackupBranch later) {
     if (!earlier.ids().isKnown()
         || earlier.ids().founding() != later.ids().founding()
-        // After a loss of writes, the schedule of an older release starts a new backup by itself.
+        // A schedule that ran without a writer lease may have started a new backup after a loss of
+        // writes.
         || !(earlier.isSingle() || later.isSingle())) {
       return false;
     }

@@ -23,7 +23,7 @@ final class ChainDiscovery {
   /// The indexes that are known so far.
   private IndexChain chain;
 
-  /// The last index that only a read has found; empty: none.
+  /// The last index that only a read has found, or empty if there is none.
   private String unlisted = "";
 
   private ChainDiscovery(Repository repository, String id) {

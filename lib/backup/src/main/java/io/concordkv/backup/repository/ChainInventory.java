@@ -96,7 +96,8 @@ public final class ChainInventory {
     receipt = written;
   }
 
-  /// The reason why a reader would not find the whole backup, as of the last look; empty: none.
+  /// The reason why a reader would not find the whole backup, as of the last look. It is empty if
+  /// there is none.
   public String doubt() {
     return doubt;
   }

@@ -184,12 +184,13 @@ public final class ChainWriter {
     return previous;
   }
 
-  /// The number of indexes; 0: the backup is not complete.
+  /// The number of indexes, or 0 if the backup is not complete.
   public int indexes() {
     return link == null ? 0 : link.number() + 1;
   }
 
-  /// As [ChainInventory#doubt], as of the last confirmation.
+  /// The reason why a reader would not find the whole backup as of the last confirmation, or empty
+  /// if there is none.
   public String doubt() {
     return inventory.doubt();
   }

@@ -21,7 +21,7 @@ public final class ClockDoubts {
     return millis - SKEW_MILLIS > nowMillis;
   }
 
-  /// Describes a backup that ends in the future; empty: it does not.
+  /// Describes a backup that ends in the future, or is empty if it does not.
   public static Optional<String> ofEnd(String backup, long endMillis, long nowMillis) {
     return isFuture(endMillis, nowMillis)
         ? Optional.of(
@@ -52,7 +52,7 @@ public final class ClockDoubts {
                     + Instant.ofEpochMilli(history.reached.millis()));
   }
 
-  /// A backup that contradicts the state `cut` at the requested time; empty: none.
+  /// A backup that contradicts the state `cut` at the requested time, or empty if there is none.
   ///
   /// @param branches in the [order][BackupOrder] of their backups
   static String rival(List<BackupBranch> branches, BackupHistory history, ShardPositions cut) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param receipts oldest first
 /// @param levels the indexes of all paths, by their number
 /// @param names all known objects of the backup; empty for a chosen branch
-/// @param missingEnd a sign of objects after the last index; empty: none
+/// @param missingEnd a sign of objects after the last index, or empty if there is none
 record IndexChain(
     List<Link> links,
     boolean broken,

@@ -7,7 +7,7 @@ import io.concordkv.base.codec.ByteReader;
 import io.concordkv.base.codec.ByteWriter;
 import java.util.List;
 
-/// The part of an index that older releases neither write nor read.
+/// The optional last part of an index. An index that was stored by format 5 or earlier lacks it.
 ///
 /// @param savedMillis the backup has each write from before this time
 /// @param continuous whether the backup is meant to get all later changes

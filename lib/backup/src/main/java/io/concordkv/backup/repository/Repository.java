@@ -74,7 +74,7 @@ public final class Repository {
     }
   }
 
-  /// @param keys null: the repository is not encrypted
+  /// @param keys the keys for encryption, or null if the repository is not encrypted
   public Repository(ObjectStore store, @Nullable EncryptionKeys keys, IntFunction<byte[]> entropy) {
     this(store, keys, entropy, BlockCompression.JAVA);
   }
@@ -106,7 +106,8 @@ public final class Repository {
     return new Repository(store, entropy, seal, 0);
   }
 
-  /// As [ObjectStore#delay].
+  /// The reason why a request to the target has been waiting for a while, or empty if none has. It
+  /// does not block.
   public String delay() {
     return store.delay();
   }
@@ -205,7 +206,7 @@ public final class Repository {
     }
   }
 
-  /// As [BackupCoverage#gapsInOrder], for all intact backups.
+  /// The periods that no intact backup covers, although a continuous one was meant to.
   public List<BackupIndex.Gap> gaps() {
     return BackupCoverage.gapsInOrder(
         inParts(
@@ -298,7 +299,8 @@ public final class Repository {
     return stored;
   }
 
-  /// As [ObjectStore#replace].
+  /// Seals and stores a small object only if it still has the `expected` stored bytes. Returns
+  /// false if it does not, or if the outcome is unknown; see [ObjectStore#replace].
   boolean replace(String name, @Nullable Bytes expected, Bytes content) {
     return store.replace(name, expected, seal.seal(name, content));
   }

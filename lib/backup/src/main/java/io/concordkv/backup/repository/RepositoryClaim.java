@@ -44,7 +44,7 @@ public final class RepositoryClaim {
   private final LongSupplier nowMillis;
 
   /// @param founding 0 for a repository that was stored by format 5 or earlier
-  /// @param id random for each repository; 0: none yet
+  /// @param id the random id of the repository, or 0 if it has none yet
   private record Owner(long cluster, long founding, long id) {}
 
   private RepositoryClaim(
@@ -236,7 +236,7 @@ public final class RepositoryClaim {
         first.catalogs().getLast().clusterId(), first.evidence().source().ids().founding(), id);
   }
 
-  /// The founding id of the owner; 0: unknown.
+  /// The founding id of the owner, or 0 if it is unknown.
   static long founding(Repository repository) {
     return BackupForks.ifReadable(
         () -> Optional.ofNullable(header(repository)).map(Owner::founding).orElse(0L), 0L);

@@ -41,7 +41,7 @@ public record RestorePoint(
   /// The newest state at or before a time. Fails if that needs a choice between the branches of a
   /// [fork][BackupForks].
   ///
-  /// @param backup an id or a branch; empty: any backup
+  /// @param backup an id or a branch, or empty for any backup
   public static RestorePoint at(Repository repository, String backup, long millis) {
     if (!backup.isEmpty()) {
       var _ = repository.select(backup);
@@ -271,7 +271,8 @@ public record RestorePoint(
     return widestGap(_ -> true);
   }
 
-  /// As [#gap()], for the keyspace that had this name in the source.
+  /// The period around the requested time in which changes may be missing, for the keyspace that
+  /// had this name in the source.
   public Optional<BackupIndex.Gap> gap(String keyspace) {
     return widestGap(gap -> history.concerns(gap, keyspace));
   }

@@ -9,8 +9,8 @@ import java.util.Optional;
 /// The last single backups that a cluster has recorded, in all repositories. Two copies of a
 /// cluster have the same ids, but each records only its own backups.
 record SaveRecords(List<String> ids) {
-  /// The records of the cluster just after it has recorded `backup`. Empty for the backup of a
-  /// schedule, of an older release, or of a command that has recorded nothing.
+  /// The records of the cluster just after it has recorded `backup`. They are empty for the backup
+  /// of a schedule, and for one whose command has stored none, as before format 8.
   static Optional<SaveRecords> after(Repository repository, String backup) {
     var name = objectName(backup);
     return Optional.ofNullable(repository.store.get(name, 0, BlockSeal.MAX_BYTES))

@@ -97,7 +97,7 @@ public final class SingleSaveCheck {
     }
   }
 
-  /// The last single backup that a cluster has recorded; empty: unknown.
+  /// The last single backup that a cluster has recorded, or empty if it is unknown.
   static String recorded(Repository repository) {
     try {
       var stored = repository.store.get(RECORDED, 0, BlockSeal.MAX_BYTES);
@@ -132,7 +132,8 @@ public final class SingleSaveCheck {
     }
   }
 
-  /// The token of the cluster for this repository, whose path may differ between machines; 0: none.
+  /// The token of the cluster for this repository, whose path may differ between machines. It is 0
+  /// if there is none.
   private long tokenFor(Repository repository, WriterLease.Holder holder) {
     return schedules.get().stream()
         .filter(each ->

@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
 /// stored by format 7 or earlier has no trailer.
 ///
 /// @param digest the SHA-256 of its content, with the trailer
-/// @param previous the digest of its predecessor; empty: the first index, or no trailer
-/// @param repository the id of the repository at its commit; 0: no trailer
+/// @param previous the digest of its predecessor, or empty for the first index and without a
+///   trailer
+/// @param repository the id of the repository at its commit, or 0 without a trailer
 /// @param adopts whether it is the first index of a backup that `--adopt` has started
-/// @param follows in a first index, the backups with higher ids that were complete at its start;
-///   null: an older release has written it
+/// @param follows in a first index, the backups with higher ids that were complete at its start. It
+///   is null if the index was stored without this list, by format 9 or earlier
 record StoredIndex(
     BackupIndex index,
     Bytes digest,

@@ -38,12 +38,12 @@ public final class WriterLease {
   /// The result of a look at the repository.
   ///
   /// @param token the next one must be higher
-  /// @param periodMillis the time in which another writer may renew its lease; 0: none will
+  /// @param periodMillis the time in which another writer may renew its lease, or 0 if none will
   /// @param takesOver whether the last writer had a state that this cluster lacks
   public record Previous(long token, long periodMillis, boolean takesOver) {}
 
-  /// @param periodMillis the time between two renewals; 0: the schedule has ended
-  /// @param backup the id of the writer's newest backup; empty: none
+  /// @param periodMillis the time between two renewals, or 0 if the schedule has ended
+  /// @param backup the id of the writer's newest backup, or empty if there is none
   record Holder(
       long token, long writer, long founding, long millis, long periodMillis, String backup) {}
 
@@ -64,7 +64,7 @@ public final class WriterLease {
   /// The lease that this process has last stored, or null.
   private @Nullable Holder held;
 
-  /// The stored bytes at the last read, which each write expects; null: there was no object.
+  /// The stored bytes at the last read, which each write expects, or null if there was no object.
   private @Nullable Bytes seen;
 
   /// @param token the last one that the cluster has stored
@@ -81,7 +81,7 @@ public final class WriterLease {
 
   /// Fails if another cluster has the lease.
   ///
-  /// @param founding that of this cluster; 0: unknown
+  /// @param founding this cluster's founding id, or 0 if it is unknown
   public Previous look(long founding) {
     ownFounding = founding;
     var holder = check();

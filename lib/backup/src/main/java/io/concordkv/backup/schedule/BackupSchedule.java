@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 /// The rules for the backups to one target.
 ///
 /// @param name that of the target
-/// @param uploadMillis the period of uploads of changes; 0: none
+/// @param uploadMillis the period of uploads of changes, or 0 for no such uploads
 /// @param requestedMillis the time of its creation, or of the last request for a backup
-/// @param proveMillis the period of restores into a temporary node; 0: none
+/// @param proveMillis the period of restores into a temporary node, or 0 for no such restores
 /// @param adopts whether the requested backup takes over any repository at the target
 public record BackupSchedule(
     String name,
@@ -27,7 +27,8 @@ public record BackupSchedule(
   private static final long LONGEST_UPLOAD_MILLIS = Duration.ofHours(1).toMillis();
   private static final long GRACE_MILLIS = Duration.ofMinutes(5).toMillis();
 
-  /// Whether an older release cannot read it.
+  /// Whether it needs the trailing fields, which a schedule that was stored by format 5 or earlier
+  /// lacks.
   public boolean isExtended() {
     return proveMillis != 0 || adopts;
   }
@@ -44,7 +45,7 @@ public record BackupSchedule(
         false);
   }
 
-  /// The reason why the periods are invalid; null: they are valid.
+  /// The reason why the periods are invalid, or null if they are valid.
   public @Nullable String problem() {
     if (everyMillis < 1000 || everyMillis > LONGEST_MILLIS) {
       return "the period of full backups must be from 1 second to 100 years";

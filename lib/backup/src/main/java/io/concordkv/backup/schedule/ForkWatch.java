@@ -80,7 +80,7 @@ final class ForkWatch {
             + Math.clamp(nanos * PAUSE_FACTOR, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
   }
 
-  /// Empty: no fork is open.
+  /// The error about an open fork, or empty if none is open.
   String error() {
     return error;
   }

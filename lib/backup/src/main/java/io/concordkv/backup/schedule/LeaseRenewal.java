@@ -25,9 +25,11 @@ final class LeaseRenewal {
   private final RepositoryWorker worker;
   private final Runnable onTakeover;
   private final long uptimeMillis;
+
+  /// The current fencing token. It never decreases.
   private long count;
 
-  /// The token that waits for its replication; 0: none.
+  /// The token that waits for its replication, or 0 if none waits.
   private long proposed;
 
   /// The time of the next look at the lease.

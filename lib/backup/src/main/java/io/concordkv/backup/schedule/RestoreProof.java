@@ -7,8 +7,9 @@ import io.concordkv.base.wiring.Completion;
 
 /// The result of a restore into a temporary node.
 ///
-/// @param millis the time of its end; 0: there was none
-/// @param comparedShards those whose content has the hash from the source. The others have none
+/// @param millis the time of its end, or 0 if there was no proof
+/// @param comparedShards the number of shards whose hash matched the source's. The others had no
+///   hash to compare
 public record RestoreProof(long millis, String backup, long keys, int shards, int comparedShards) {
   public static final RestoreProof NONE = new RestoreProof(0, "", 0, 0, 0);
 

@@ -116,6 +116,7 @@ public final class ScheduleRunner {
   /// The time at which the newest backup became complete.
   private long completedNanos;
 
+  /// The last time at which the retention of the journals was renewed.
   private long renewedNanos;
 
   // See TargetState.
@@ -500,7 +501,7 @@ public final class ScheduleRunner {
             : TargetEvidence.NONE);
   }
 
-  /// @param ended false: another leader continues with the same readers
+  /// @param ended is false if another leader continues with the same readers
   public void stop(boolean ended) {
     stopUploads(ended);
     renewal.stop(ended);

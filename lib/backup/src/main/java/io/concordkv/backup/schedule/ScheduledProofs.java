@@ -42,11 +42,11 @@ final class ScheduledProofs {
   ScheduledProofs(RepositoryWorker worker, RestoreProof last) {
     this.worker = worker;
     unread = new LastingFault(worker.env().clock());
-    // Older releases have stored such proofs as passed.
+    // Stored data may have a passed proof that has compared no shard. It does not count.
     this.last = last.comparedShards() == 0 ? RestoreProof.NONE : last;
   }
 
-  /// @param periodMillis 0: no proofs
+  /// @param periodMillis the time between two proofs, or 0 for no proofs
   /// @param writtenMillis a reader must find the backup up to this time
   void sweep(long periodMillis, String backup, long writtenMillis, RestoreProof.Prover prover) {
     if (periodMillis == 0) {

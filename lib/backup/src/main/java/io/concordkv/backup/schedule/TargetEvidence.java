@@ -7,7 +7,7 @@ import java.util.List;
 
 /// The part of a [TargetState] that only a cluster with ids stores.
 ///
-/// @param repository the id of the repository; 0: unknown
+/// @param repository the id of the repository, or 0 if it is unknown
 /// @param history that of `default` at the start of the newest backup
 /// @param gaps the longest periods that the listed backups cannot restore, in order of time
 /// @param proof the last successful one

@@ -8,13 +8,13 @@ import java.util.stream.Stream;
 /// The results of a schedule. The cluster replicates them, so that each member can report them and
 /// a new leader continues the same backup.
 ///
-/// @param current the id of the newest backup; empty: none
+/// @param current the id of the newest backup, or empty if there is none
 /// @param count grows with each full backup, and with each renewal of the writer's lease
 /// @param startedMillis the start of the newest backup
 /// @param requestedMillis the request of the schedule that it has served
-/// @param savedMillis the target has the writes from before this time; 0: none
+/// @param savedMillis the target has the writes from before this time. It is 0 if it has none
 /// @param copiedBytes the progress of a running full backup; -1: none runs
-/// @param error empty: none
+/// @param error the current error, or empty if there is none
 /// @param backups the newest ones of the target, oldest first
 public record TargetState(
     String location,
@@ -48,7 +48,8 @@ public record TargetState(
     backups = List.copyOf(backups);
   }
 
-  /// Whether an older release cannot read it.
+  /// Whether it needs the trailing evidence, which a state that was stored by format 5 or earlier
+  /// lacks.
   public boolean isExtended() {
     return !evidence.equals(TargetEvidence.NONE);
   }

@@ -46,7 +46,8 @@ final class TargetUpkeep {
   /// Gets the id of each deleted backup.
   private final Consumer<String> onPruned;
 
-  /// Until the first listing those of the previous leader; null: to be computed.
+  /// The gaps between the backups, or null if they must be computed again. Until the first listing,
+  /// they are those of the previous leader.
   private @Nullable List<BackupIndex.Gap> gaps;
 
   /// Whether the backups of the target have been listed.

@@ -19,7 +19,7 @@ public interface ObjectStore extends AutoCloseable {
   ///
   /// This is atomic only if the target has conditional writes. The default compares, then writes.
   ///
-  /// @param expected null: the object must not exist
+  /// @param expected the content to replace, or null if the object must not exist
   default boolean replace(String name, @Nullable Bytes expected, Bytes content) {
     if (!Objects.equals(expected, get(name, 0, expected == null ? 1 : expected.length() + 1))) {
       return false;
@@ -28,7 +28,8 @@ public interface ObjectStore extends AutoCloseable {
     return true;
   }
 
-  /// Reads `length` bytes from `offset` on, or fewer at the end. Null: there is no such object.
+  /// Reads `length` bytes from `offset` on, or fewer at the end. Returns null if there is no such
+  /// object.
   @Nullable Bytes get(String name, long offset, int length);
 
   /// Announces the next reads of whole objects that never change, in place of earlier
@@ -48,8 +49,8 @@ public interface ObjectStore extends AutoCloseable {
   /// Deletes an object durably, if it exists. It also takes the name of an empty folder.
   void delete(String name);
 
-  /// The reason why a request has been waiting for a while; empty: none has. Any thread may call
-  /// it, and it does not block.
+  /// The reason why a request has been waiting for a while, or empty if none has. Any thread may
+  /// call it, and it does not block.
   default String delay() {
     return "";
   }

@@ -9,7 +9,7 @@ import io.concordkv.mvcc.Span;
 /// A key that has `separator` after its first `prefixLength` bytes belongs to a folder. The name of
 /// the folder ends with that separator. Each folder is one row, and so is each other key.
 ///
-/// @param separator empty: no folders
+/// @param separator ends the name of a folder, or is empty for no folders
 /// @param start the page begins `offset` rows after the first row whose name is at least `start`
 /// @param limit 0 to [#MAX_ROWS]
 /// @param foldersOnly whether only folders count as rows

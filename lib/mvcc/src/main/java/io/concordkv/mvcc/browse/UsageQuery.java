@@ -10,7 +10,7 @@ import io.concordkv.mvcc.Span;
 /// `/a/b` is in the folder `/a/`, and in no folder `/`.
 ///
 /// @param revision the scan ignores later changes
-/// @param separator empty: no folders
+/// @param separator ends the name of a folder, or is empty for no folders
 /// @param depth the levels of folders, 0 to [#MAX_DEPTH]
 /// @param limit the most versions that the page reads
 public record UsageQuery(
@@ -23,8 +23,9 @@ public record UsageQuery(
 
   /// The place at which a page begins.
   ///
-  /// @param key empty: the first key
-  /// @param countedRevision the oldest revision of `key` that earlier pages have counted; 0: none
+  /// @param key the key at which the page starts, or empty for the first key
+  /// @param countedRevision the oldest revision of `key` that earlier pages have counted, or 0 if
+  ///   they have counted none
   public record Position(Bytes key, long countedRevision) {
     public static final Position FIRST = new Position(Bytes.EMPTY, 0);
   }

@@ -35,6 +35,7 @@ public final class LiveIndex {
   /// The leaf at the end of [#path], and its slot; null after a change.
   private @Nullable LiveLeaf sought;
 
+  /// The slot of the last sought key in `sought`. It is negative if the key is absent.
   private int soughtSlot;
 
   /// The number of searches from the root.
@@ -78,8 +79,8 @@ public final class LiveIndex {
     putAtPath(entry);
   }
 
-  /// As [#find]. It keeps the place of `key`, so that the estimate, the conditions and the put of a
-  /// transaction share one search.
+  /// Returns the entry of `key`, or null. It keeps the place of `key`, so that the estimate, the
+  /// conditions and the put of a transaction share one search.
   public @Nullable LiveEntry seek(Bytes key) {
     var leaf = locate(key);
     return soughtSlot < 0 ? null : leaf.entry(soughtSlot);
@@ -121,7 +122,7 @@ public final class LiveIndex {
     return slot;
   }
 
-  /// As [#put], for the key of the last [#seek], which it usually finds without a search.
+  /// Sets the entry for the key of the last [#seek], which it usually finds without a search.
   public void putSought(LiveEntry entry) {
     var _ = locate(entry.key());
     putAtPath(entry);

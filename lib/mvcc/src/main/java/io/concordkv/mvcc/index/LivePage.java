@@ -121,7 +121,7 @@ abstract sealed class LivePage permits LiveLeaf, LiveBranch {
   /// Removes `key`, which must exist.
   abstract void remove(Bytes key, long epoch);
 
-  /// Removes the keys from `from` (inclusive) to `to` (exclusive; null: no limit).
+  /// Removes the keys from `from` (inclusive) to `to` (exclusive), or to the end if `to` is null.
   abstract void removeRange(Bytes from, @Nullable Bytes to, long epoch);
 
   /// Appends all entries of the next page to the right, whose keys are at least `bound`.

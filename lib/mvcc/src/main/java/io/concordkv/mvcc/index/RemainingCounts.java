@@ -23,7 +23,8 @@ public final class RemainingCounts {
     }
   }
 
-  /// The count of `span`, or of the nearest longer span with the same end; null: none is known.
+  /// The count of `span`, or of the nearest longer span with the same end. Returns null if none is
+  /// known.
   public @Nullable Known find(long revision, Span span) {
     Known best = null;
     for (var each : entries) {

@@ -35,7 +35,7 @@ public final class LeaseTable {
     leases.put(lease.id(), new Granted(lease, new TreeSet<>()));
   }
 
-  /// As [#grant]. A known lease keeps its keys.
+  /// Grants a lease, or replaces its definition. A known lease keeps its keys.
   public void redefine(StoredLease lease) {
     var known = leases.get(lease.id());
     leases.put(lease.id(), new Granted(lease, known == null ? new TreeSet<>() : known.keys));

@@ -48,7 +48,7 @@ final class BatchEvaluation {
   /// The events of the mutation that is being applied.
   private List<Event> events = new ArrayList<>(1);
 
-  /// As [MvccStore#offerPrevious].
+  /// Whether the events get their previous pairs if those are in memory.
   boolean offersPrevious;
 
   /// The number of keys from which a deletion writes [DeletionRows].
@@ -165,8 +165,8 @@ final class BatchEvaluation {
     return new Result.Deleted(keyspace.revision(), entries.size(), previous);
   }
 
-  /// As [#delete(Operation.DeleteRange)], in a time that does not grow with the number of keys,
-  /// unless the response has their pairs.
+  /// Deletes a range in a time that does not grow with the number of keys, unless the response has
+  /// their pairs.
   private Result.Deleted deleteMany(Operation.DeleteRange delete) {
     var before = keyspace.live.freeze();
     var previous = new ArrayList<KeyValue>();
@@ -220,7 +220,8 @@ final class BatchEvaluation {
     return wrong == null ? new Outcome.Done(run(choice)) : new Outcome.Rejected(wrong);
   }
 
-  /// As [MvccStore#obstacle].
+  /// The reason why `commit` could not apply its first branch now, or null if it could. Changes
+  /// nothing.
   @Nullable CommitObstacle obstacle(Operation.GuardedCommit commit) {
     for (int i = 0; i < commit.compares().size(); i++) {
       var condition = commit.compares().get(i);

@@ -66,7 +66,7 @@ public final class BatchPreparation {
     this.live = live;
   }
 
-  /// As [MvccStore#prepare(List, long)].
+  /// Finds the stored values that `mutations` read, for [MvccStore#prepare(List, long)].
   static MvccStore.Prepared prepare(MvccStore store, List<Mutation> mutations, long pastBytes) {
     if (!reads(mutations)) {
       return new MvccStore.Prepared.Ready(LoadedValues.NOTHING);

@@ -66,7 +66,8 @@ public record HistoryPage(List<Revision> revisions, long through) {
       return era == store.era && from >= oldest && from <= revision;
     }
 
-    /// As [MvccStore#history(long, int, Predicate, boolean, long)].
+    /// Returns the reading of the changes from revision `from` on, for [MvccStore#history(long,
+    /// int, Predicate, boolean, long)].
     public Supplier<HistoryPage> history(
         long from, int limit, Predicate<Bytes> wanted, boolean previous, long revisionBytes) {
       var request =

@@ -46,7 +46,8 @@ public final class KeyspaceImport {
     var _ = store.apply(List.of(new Mutation.Compact(revision)), LoadedValues.NOTHING, batch);
   }
 
-  /// As [#bump(MvccStore, long, WriteBatch)], for the keyspace in `engine`, which no store uses.
+  /// Raises the revision of the keyspace in `engine`, which no store uses, and compacts to it. The
+  /// change goes into `batch`.
   ///
   /// @param raise maps the stored revision to the new one
   public static void bump(
@@ -117,7 +118,7 @@ public final class KeyspaceImport {
 
   /// Ends the calls of [#append]. The newest changes of the source may be compacted.
   ///
-  /// @param compactRevision at most `revision`; 0: never compacted
+  /// @param compactRevision at most `revision`, or 0 if the keyspace was never compacted
   public static void end(MvccStore store, long revision, long compactRevision, WriteBatch batch) {
     store.keyspace.revisions.skipTo(Math.max(revision, store.revision()));
     if (compactRevision > 0) {

@@ -74,7 +74,7 @@ public final class MvccStore {
   /// Whether a watch wants previous key-value pairs, so that events carry those in memory.
   private boolean offersPrevious;
 
-  /// @param withKeys false: the rows are unchecked, and the caller will [#suspend] the store
+  /// @param withKeys is false if the rows are unchecked, and the caller will [#suspend] the store
   public MvccStore(Engine engine, MvccOptions options, boolean withKeys) {
     this.engine = engine;
     this.options = options;
@@ -107,7 +107,7 @@ public final class MvccStore {
     return keyspace.live.now().count(span);
   }
 
-  /// The metadata of `key`; null: it does not exist.
+  /// The metadata of `key`, or null if it does not exist.
   public @Nullable LiveEntry liveEntry(Bytes key) {
     return keyspace.live.now().find(key);
   }
@@ -144,7 +144,8 @@ public final class MvccStore {
     return range(query, options.maxAnswerBytes());
   }
 
-  /// As [#range(RangeQuery)]. The reading fails if it reads more than `mostBytes` from the engine.
+  /// Checks the query and freezes its data, with the errors of [#range(RangeQuery)]. The reading
+  /// fails if it reads more than `mostBytes` from the engine.
   public RangeRead range(RangeQuery query, long mostBytes) {
     available();
     var wrong = RangeArrangement.wrong(query, revision(), compactRevision());
@@ -175,18 +176,20 @@ public final class MvccStore {
     }
   }
 
-  /// As [#fillCache(RangeRead)].
+  /// Fills free space in the cache with the pairs that a finished read-only commit has fetched.
   public void fillCache(ReadOnlyCommit read) {
     read.versions.offerTo(keyspace);
   }
 
-  /// Like [#range], for a guarded commit that writes nothing (ranges and compares only). Its branch
-  /// may depend on stored values, so the supplier throws the [io.concordkv.base.ConcordException].
+  /// Freezes the data for a guarded commit that writes nothing (ranges and compares only). Its
+  /// branch may depend on stored values, so the supplier throws the
+  /// [io.concordkv.base.ConcordException].
   public Supplier<Result.Committed> read(Operation.GuardedCommit readOnly) {
     return read(readOnly, options.maxAnswerBytes());
   }
 
-  /// As [#read(Operation.GuardedCommit)], with a limit as in [#range(RangeQuery, long)].
+  /// Freezes the data for a guarded commit that writes nothing. The reading fails if it reads more
+  /// than `mostBytes` from the engine.
   public ReadOnlyCommit read(Operation.GuardedCommit readOnly, long mostBytes) {
     available();
     return new ReadOnlyCommit(
@@ -268,7 +271,7 @@ public final class MvccStore {
     return keyspace.bytes();
   }
 
-  /// As [#bytes()], without superseded versions.
+  /// The size of the live keys and the leases in bytes, without superseded versions.
   public long liveBytes() {
     return keyspace.liveBytes();
   }
@@ -283,7 +286,7 @@ public final class MvccStore {
     return keyspace.growth(mutation);
   }
 
-  /// Counts the cached pairs towards the limit of `pool`; null: towards none.
+  /// Counts the cached pairs towards the limit of `pool`, or towards none if it is null.
   public void shareCache(RecentPairs.@Nullable Pool pool) {
     var _ = keyspace.recent.moveTo(pool);
   }
@@ -350,7 +353,8 @@ public final class MvccStore {
     return purge(step, false);
   }
 
-  /// As [#purge(PurgeStep)]. With `shortens`, long keys end it early: see [PurgeRows#step()].
+  /// Returns the search for the rows to delete in `step`, under the rules of [#purge(PurgeStep)].
+  /// With `shortens`, long keys end it early: see [PurgeRows#step()].
   public @Nullable Supplier<PurgeRows> purge(PurgeStep step, boolean shortens) {
     Check.that(!reloading, "no row is purged while the store reloads");
     return purge.search(this, step, shortens);
@@ -376,8 +380,9 @@ public final class MvccStore {
     return history(from, limit, wanted, previous, MvccOptions.MAX_ANSWER_BYTES);
   }
 
-  /// As [#history(long, int, Predicate, boolean)]. The page ends before a revision whose events
-  /// take more than `revisionBytes`, even if it is the first one.
+  /// Reads the changes from revision `from` on, under the rules of [#history(long, int, Predicate,
+  /// boolean)]. The page ends before a revision whose events take more than `revisionBytes`, even
+  /// if it is the first one.
   public Supplier<HistoryPage> history(
       long from, int limit, Predicate<Bytes> wanted, boolean previous, long revisionBytes) {
     var request =
@@ -393,7 +398,8 @@ public final class MvccStore {
     };
   }
 
-  /// As [HistoryPage#previous]. Run the supplier on a worker.
+  /// Reads the previous pairs of the first `events`, up to the size of one step. Run the supplier
+  /// on a worker.
   public Supplier<List<Event>> withPrevious(List<Event> events) {
     var versions = new VersionReader(engine.view(), format);
     return () -> HistoryPage.previous(versions, events, options.historyBytes());
@@ -404,8 +410,9 @@ public final class MvccStore {
     offersPrevious = wanted;
   }
 
-  /// The hash of everything readable up to `revision` (0: the current one). Run the supplier on a
-  /// worker. Throws [io.concordkv.base.ConcordException]: compacted or future revision.
+  /// The hash of everything readable up to `revision`, or up to the current one if that is 0. Run
+  /// the supplier on a worker. Throws [io.concordkv.base.ConcordException] for a compacted or
+  /// future revision.
   public Supplier<KeyspaceHash> hash(long revision) {
     available();
     var wrong =

@@ -36,12 +36,12 @@ public final class PartialCopy {
   /// @param newest whether it is a version that replaces all earlier rows of its key in the copy
   public record Row(Bytes key, Bytes value, boolean newest) {}
 
-  /// The last key that was read in each part of the copy; empty: none.
+  /// The last key that was read in each part of the copy. A key is empty if none was read.
   public record Position(Bytes versions, Bytes history, Bytes appended, Bytes last) {
     public static final Position START =
         new Position(Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY);
 
-    /// The revision that the copy of the history has reached; 0: it has not begun.
+    /// The revision that the copy of the history has reached, or 0 if it has not begun.
     public long revision() {
       return history.isEmpty() ? 0 : new KeyspaceFormat(0, 0).readHistoryKey(history).main();
     }

@@ -38,7 +38,7 @@ final class PastEntries {
   private final long revision;
   private final RemainingCounts.@Nullable Known known;
 
-  /// Whether each changed key existed at the revision; null: there are too many changes.
+  /// Whether each changed key existed at the revision, or null if there are too many changes.
   private final @Nullable NavigableMap<Bytes, Boolean> changed;
 
   /// @param now the revision of `live` and of the reader's view

@@ -33,7 +33,8 @@ final class PurgeProgress {
     keepsRows = keep;
   }
 
-  /// As [MvccStore#purgeStep()], for a step of at most `changes`.
+  /// The next step of at most `changes` that deletes rows below the last compact revision, or null
+  /// once none are left.
   @Nullable PurgeStep next(ResidentKeyspace keyspace, int changes) {
     long target = keyspace.compactRevision;
     if (keepsRows || keyspace.purgedRevision >= target) {
@@ -45,7 +46,8 @@ final class PurgeProgress {
         : new PurgeStep(target, after.main(), after.sub(), changes);
   }
 
-  /// As [MvccStore#purge(PurgeStep, boolean)].
+  /// Returns the search for the rows to delete in `step`, or null if the step belongs to another
+  /// compaction or has nothing left to delete.
   @Nullable Supplier<PurgeRows> search(MvccStore store, PurgeStep step, boolean shortens) {
     var keyspace = store.keyspace;
     if (keepsRows

@@ -26,7 +26,7 @@ final class RangeArrangement {
 
   private RangeArrangement() {}
 
-  /// The error of a `query` that cannot be answered at revision `current`; null if it can.
+  /// The error of a `query` that cannot be served at revision `current`, or null if it can.
   static @Nullable ErrorCode wrong(RangeQuery query, long current, long compacted) {
     if (query.revision() > current) {
       return ErrorCode.FUTURE_REVISION;
@@ -79,7 +79,8 @@ final class RangeArrangement {
     return select(query, live, query.span(), ranksByIndex(query) ? keeps(query) : fetches(query));
   }
 
-  /// As [#select(RangeQuery, LiveView)], for at most `limit` entries of a part of the range.
+  /// Returns at most `limit` of the entries in a part of the range that decide the response to
+  /// `query`.
   static List<LiveEntry> select(RangeQuery query, LiveView live, Span part, long limit) {
     if (!ranksByIndex(query) && !query.filters()) {
       return live.entries(part, limit);
@@ -112,7 +113,7 @@ final class RangeArrangement {
 
     private long pageBytes;
 
-    /// Null: the first entries are kept.
+    /// The best entries so far, or null if the first entries are kept.
     private final @Nullable PriorityQueue<Ranked> best;
 
     /// @param versions limits the size of the kept pairs, and reads the values for an order by them

@@ -189,8 +189,8 @@ public final class RecentPairs {
     return before - bytes;
   }
 
-  /// Counts the pairs towards the limit of `next` from now on; null: towards none. Returns the pool
-  /// before.
+  /// Counts the pairs towards the limit of `next` from now on, or towards none if it is null.
+  /// Returns the previous pool.
   @Nullable Pool moveTo(@Nullable Pool next) {
     var before = pool;
     if (before != null) {

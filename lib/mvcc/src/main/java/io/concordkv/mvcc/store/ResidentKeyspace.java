@@ -86,7 +86,7 @@ final class ResidentKeyspace {
     }
   }
 
-  /// As [#supersede(LiveEntry, long, boolean)], for deleted pairs of the total size `gone`.
+  /// Reports that a change of revision `by` has deleted pairs of the total size `gone`.
   void supersede(PairsSize gone, long by) {
     deletedCreateRevision = by;
     // A search for the deleted keys would stall the loop.
@@ -109,7 +109,8 @@ final class ResidentKeyspace {
     return versions + (long) leases.size() * SupersededBytes.VERSION_BYTES;
   }
 
-  /// As [MvccStore#residentGrowth]. For a guarded commit, the larger branch counts.
+  /// The most by which `mutation` would increase the resident bytes. For a guarded commit, the
+  /// larger branch counts.
   long growth(Mutation mutation) {
     return switch (mutation) {
       case Operation.Put put -> growth(put.key(), put.lease());
@@ -173,7 +174,7 @@ final class ResidentKeyspace {
 
   /// Scans the data table once and reads the newest version of every key.
   ///
-  /// @param withKeys false: it reads only the revisions and the leases
+  /// @param withKeys is false to read only the revisions and the leases
   static ResidentKeyspace read(
       View view, KeyspaceFormat format, MvccOptions options, boolean withKeys) {
     var stored = view.get(format.metaKey());

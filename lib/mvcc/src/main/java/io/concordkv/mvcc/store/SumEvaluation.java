@@ -47,7 +47,7 @@ record SumEvaluation(ResidentKeyspace keyspace, BatchReads reads) {
         List.of());
   }
 
-  /// @param sum null: the put belongs to no add
+  /// @param sum the result of the add, or null if the put belongs to no add
   private Operation.Put with(Operation.Put put, @Nullable Bytes sum) {
     if (sum == null) {
       return put;

@@ -163,7 +163,7 @@ final class VersionReader {
     return version.value().detached();
   }
 
-  /// Like [LiveEntry#keyOnly()].
+  /// Returns `pair` without its value and its lease, as etcd responds from its index alone.
   static KeyValue keyOnly(KeyValue pair) {
     return new KeyValue(
         pair.key(), pair.createRevision(), pair.modRevision(), pair.version(), 0, Bytes.EMPTY);

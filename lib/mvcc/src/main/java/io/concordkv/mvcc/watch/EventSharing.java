@@ -43,7 +43,7 @@ final class EventSharing {
     return shared;
   }
 
-  /// As [#seenBy], for a list that a worker has prepared for `watch`.
+  /// Returns the events that a worker has prepared for `watch`, as a shared list if possible.
   List<Event> ofSeen(RegisteredWatch watch, List<Event> seen) {
     return shares && seen.size() <= MAX_EVENTS ? seenBy(watch, seen) : seen;
   }

@@ -63,8 +63,8 @@ final class TouchedWatches {
     }
   }
 
-  /// As [#touch(Event, long)] for each event, with a search for each watch instead. A watch with
-  /// many events reads them from the history, with the help of a worker.
+  /// Adds the events of a long deletion to the watches, with a search for each watch instead of
+  /// each event. A watch with many events reads them from the history, with the help of a worker.
   private void touch(DeletedEvents deleted, long revision) {
     for (var watch : all) {
       var events = deleted.within(watch.span);

@@ -4,8 +4,8 @@ import io.concordkv.mvcc.Span;
 
 /// The parameters of a new watch.
 ///
-/// @param startRevision 0: the next revision
-/// @param watchId 0: the stream assigns an id
+/// @param startRevision the first revision to send, or 0 for the next one
+/// @param watchId the id of the watch, or 0 if the stream assigns one
 public record WatchRequest(
     Span span,
     long startRevision,

@@ -6,6 +6,6 @@ import io.concordkv.mvcc.Span;
 ///
 /// @param id its id in its stream
 /// @param startedMillis the time of its creation, by the wall clock
-/// @param revisionsBehind 0: it has got all its events
+/// @param revisionsBehind is 0 if the watch has got all its events
 public record WatchStatus(
     long id, Span span, long startedMillis, long eventsSent, long revisionsBehind) {}

@@ -67,7 +67,8 @@ public final class WatchStream implements AutoCloseable {
     create(request, _ -> null);
   }
 
-  /// As [#create(WatchRequest)], if `refusal` returns no reason against the watched span.
+  /// Creates a watch, unless `refusal` returns a reason against the watched span. The response is
+  /// sent at once.
   public void create(WatchRequest request, Function<Span, @Nullable String> refusal) {
     if (closed) {
       return;

@@ -32,11 +32,13 @@ final class MemberState {
   /// The leader of `term`, or 0 if it is unknown.
   long leader;
 
+  /// The role of this member in `term`.
   Role role = Role.FOLLOWER;
 
   /// The last time that the driver reported, and whether it did so since the last Ready.
   long nowNanos;
 
+  /// Whether `nowNanos` is current. Only then may the lease confirm a read.
   boolean timeKnown;
 
   /// Entries up to this index are accepted even if [#full].
@@ -51,6 +53,7 @@ final class MemberState {
   /// See [RaftNode#stalled].
   int stalledTicks;
 
+  /// The members in other datacenters, and the preferred leaders.
   SiteLayout sites = SiteLayout.NONE;
 
   MemberState(RaftConfig config, RaftLog log, Configuration configuration, HardState hardState) {

@@ -6,7 +6,7 @@ public final class AckDelay {
   /// A follower counts as slow for this many election timeouts after a long delay.
   private static final int SLOW_TIMEOUTS = 60;
 
-  /// The index whose acknowledgement is timed; 0: none.
+  /// The index whose acknowledgement is timed, or 0 if there is none.
   private long awaited;
 
   /// The ticks for which the follower has responded to heartbeats, but not acknowledged `awaited`.

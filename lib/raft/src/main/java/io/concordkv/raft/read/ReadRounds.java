@@ -62,7 +62,7 @@ public final class ReadRounds {
     return ++lastContext;
   }
 
-  /// Starts a round for all queued reads, to be answered with `index`.
+  /// Starts a round for all queued reads, whose responses will have `index`.
   public long begin(long index) {
     Check.that(
         context == 0 && !waiting.isEmpty(),
@@ -90,7 +90,7 @@ public final class ReadRounds {
     return index;
   }
 
-  /// Ends the round and returns its reads, to be answered.
+  /// Ends the round and returns its reads, which are due for their responses.
   public List<Read> end() {
     Check.that(context != 0, "a round is in progress");
     var answered = List.copyOf(underWay);

@@ -23,7 +23,7 @@ public final class GrpcMembers extends ClientCall.Listener<Bytes> {
 
   private GrpcMembers() {}
 
-  /// As the other method, for any path of the peer port. An older release ignores the path.
+  /// Asks the node at `address` for a path of its peer port. Blocks for at most `patience`.
   public static Roster.Page ask(
       InetSocketAddress address, Duration patience, @Nullable TlsContext tls, String path)
       throws IOException {

@@ -16,6 +16,7 @@ abstract class GrpcSource extends ServerCall.Listener<Bytes> implements Incoming
   /// The admitted connection, or null before the admission and after a refusal.
   @Nullable Incoming incoming;
 
+  /// Whether the stream has ended or was closed.
   boolean over;
 
   GrpcSource(ServerCall<Bytes, Bytes> call) {

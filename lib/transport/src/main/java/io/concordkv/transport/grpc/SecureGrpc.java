@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class SecureGrpc {
   private SecureGrpc() {}
 
-  /// @param tls null: a plain connection
+  /// @param tls the TLS context, or null for a plain connection
   static NettyChannelBuilder channel(InetSocketAddress address, @Nullable TlsContext tls) {
     var builder = NettyChannelBuilder.forAddress(GrpcWire.nameless(address));
     return tls == null ? builder.usePlaintext() : builder.sslContext(tls);
   }
 
-  /// @param tls null: plain connections
+  /// @param tls the TLS context, or null for plain connections
   /// @param refusals receives the address and the reason of refused connections
   static ServerCredentials credentials(
       @Nullable TlsContext tls, BiConsumer<String, String> refusals) {

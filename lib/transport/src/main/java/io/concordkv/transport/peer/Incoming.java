@@ -18,7 +18,8 @@ public final class Incoming {
     /// Stops or resumes reading.
     void pause(boolean paused);
 
-    /// As [Line#afterTls].
+    /// Runs `task` when the TLS handshake has ended. Without TLS, or if the wire cannot tell, it
+    /// runs at once.
     default void afterTls(Runnable task) {
       task.run();
     }
@@ -117,7 +118,8 @@ public final class Incoming {
     this.link = link;
   }
 
-  /// As [Source#reverse]. Also null if the latest roster refuses the peer.
+  /// Returns the sending side of this connection, for a peer with these addresses. Returns null if
+  /// it may not carry frames to that peer, or if the latest roster refuses the peer.
   @Nullable Line reverse(List<InetSocketAddress> peer) {
     return hello != null && accepted.answer(hello) == Handshake.Answer.WELCOME
         ? source.reverse(peer)

@@ -44,7 +44,7 @@ public interface Line {
     /// No more bytes are available for now.
     default void handOver() {}
 
-    /// The peer refused, and the connection ends. Null: its response was invalid.
+    /// The peer refused, and the connection ends. `why` is null if its response was invalid.
     void refused(Handshake.@Nullable Answer why);
 
     /// The last event, called exactly once.

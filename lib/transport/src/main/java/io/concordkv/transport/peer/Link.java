@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// 1. The link sends on the connection of its [LinkDialer] whenever that is open.
 /// 2. If the peer has connected to this node, but the dials fail or take long, the link sends a
-///    hello on the peer's connection. After a welcome, it sends in this reverse direction. An older
-///    release ignores the hello.
+///    hello on the peer's connection. After a welcome, it sends in this reverse direction.
 /// 3. Without a connection, frames are dropped instead of queued.
 ///
 /// Each frame is written to one connection once, so it arrives at most once.
@@ -149,7 +148,7 @@ final class Link {
     }
   }
 
-  /// @param answer null: an invalid one
+  /// @param answer the peer's response, or null if it was invalid
   void reverseAnswered(Incoming connection, Handshake.@Nullable Answer answer) {
     if (connection.equals(accepted) && reverse != null) {
       reverseWelcome = answer == Handshake.Answer.WELCOME;

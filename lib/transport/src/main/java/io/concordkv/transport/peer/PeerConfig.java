@@ -14,7 +14,8 @@ import java.util.random.RandomGenerator;
 /// The settings of a [PeerTransport].
 ///
 /// @param self the id of this node
-/// @param cluster the cluster id; connections of other clusters are refused. 0: none yet
+/// @param cluster the cluster id, or 0 if there is none yet. Connections of other clusters are
+///   refused
 /// @param directoryId the directory id of this node
 /// @param advertised the address of this node for its peers, as host:port; empty if they know it
 /// @param listen the addresses to listen at, at least one; port 0 selects a free port

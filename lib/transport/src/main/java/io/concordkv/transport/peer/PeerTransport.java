@@ -77,15 +77,15 @@ public final class PeerTransport implements Transport {
     return open(loop, config, maker, FileBudget.unlimited());
   }
 
-  /// Like [#open(Scheduler, PeerConfig, Wire.Maker)]. Accepted connections count towards `files`.
+  /// Listens on all addresses and starts to dial. Blocks until the ports are bound. Accepted
+  /// connections count towards `files`.
   public static PeerTransport open(
       Scheduler loop, PeerConfig config, Wire.Maker maker, FileBudget files) {
     var sockets = new Sockets();
     return open(loop, config, sockets, maker.on(sockets, config), files);
   }
 
-  /// Like [#open(Scheduler, PeerConfig, Wire.Maker, FileBudget)], on any network. The transport
-  /// closes `host` and `wire`.
+  /// Listens and starts to dial on any network. The transport closes `host` and `wire`.
   public static PeerTransport open(
       Scheduler loop, PeerConfig config, PeerHost host, Wire wire, FileBudget files) {
     try {
@@ -214,7 +214,7 @@ public final class PeerTransport implements Transport {
     }
   }
 
-  /// A peer has refused a hello of this node. Null: its response was invalid.
+  /// A peer has refused a hello of this node. `why` is null if its response was invalid.
   void refused(Handshake.@Nullable Answer why) {
     if (why == Handshake.Answer.REMOVED) {
       expelled(Expulsion.REMOVED);

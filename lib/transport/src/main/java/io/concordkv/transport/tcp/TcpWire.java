@@ -78,8 +78,8 @@ public final class TcpWire implements Wire {
     return TcpLine.dial(bootstrap, sockets, address, tls, hello, events);
   }
 
-  /// As [Line#afterTls]. On a busy machine, the first handshakes of a JVM can take seconds. A new
-  /// dial would only add to that work.
+  /// Runs `task` when the TLS handshake has ended, or at once without TLS. On a busy machine, the
+  /// first handshakes of a JVM can take seconds. A new dial would only add to that work.
   static void afterTls(Channel channel, Runnable task) {
     var tls = channel.pipeline().get(SslHandler.class);
     if (tls == null) {
