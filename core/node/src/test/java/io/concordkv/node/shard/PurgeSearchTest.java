@@ -28,7 +28,8 @@ final class PurgeSearchTest {
   private final SimEnv env = simulation.env("n");
   private final LsmEngine engine = LsmEngine.open(env, "data", LsmOptions.DEFAULT);
   private final AtomicInteger views = new AtomicInteger();
-  private final MvccStore store = MvccStore.open(counted(), MvccOptions.DEFAULT.withPurgeBatch(5).withRecentPairs(16));
+  private final MvccStore store =
+      MvccStore.open(counted(), MvccOptions.DEFAULT.withPurgeBatch(5).withRecentPairs(16));
   private final PurgeSearch search = new PurgeSearch(env, store, () -> 0, new HashingLimit());
 
   @Test
