@@ -226,6 +226,11 @@ public final class HostedShard implements EtcdStore {
     return parts.guard;
   }
 
+  /// Whether this replica has applied all entries that it knows to be committed. On the loop.
+  public boolean hasAppliedCommits() {
+    return replica().applyLag() == 0;
+  }
+
   /// The term of the last known leader.
   public long term() {
     return parts.events.leadership().term();

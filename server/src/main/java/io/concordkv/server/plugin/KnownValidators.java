@@ -169,7 +169,7 @@ public final class KnownValidators {
   /// Whether the local map shows a keyspace other than `default` without validators. On the loop.
   private boolean hasNone(String keyspace) {
     return !keyspace.equals(KeyspaceSelector.DEFAULT)
-        && shards.defaultShard().replica().applyLag() == 0
+        && shards.defaultShard().hasAppliedCommits()
         && map.keyspace(keyspace) != null
         && of(keyspace).isEmpty();
   }

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 ///    watches that want progress notifications get their position, so that their clients can still
 ///    resume them.
 /// 6. A watch is cancelled if its events of one revision exceed its limit of memory.
-/// 7. While no further event can follow ([#endWhile]), a watch is cancelled once it is synced.
+/// 7. While no further event can follow (`endReason`), a watch is cancelled once it is synced.
 ///
 /// Invariants:
 /// - A watch receives every matching event exactly once, in the order of revisions.
