@@ -64,6 +64,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The Makefile sets it. -->
     <build.commit>unknown</build.commit>
+    <!-- For this file, Javadoc shows the packages that a module exports to everyone. -->
+    <javadoc.sources>module-info.java</javadoc.sources>
 
     <grpc.version>1.86.0</grpc.version>
     <grpc.generator.version>1.85.1</grpc.generator.version>
@@ -309,6 +311,13 @@
             <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution>
+            <!-- Tests run on the class path, as the server does. -->
+            <id>default-testCompile</id>
+            <configuration><useModulePath>false</useModulePath></configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
@@ -327,6 +336,7 @@
         <version>3.7.0</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
+          <useModulePath>false</useModulePath>
           <includes>
             <include>**/*Test.java</include>
             <include>**/*Property.java</include>
@@ -348,6 +358,7 @@
         <version>3.7.0</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
+          <useModulePath>false</useModulePath>
           <includes><include>**/*IT.java</include></includes>
           <systemPropertyVariables>
             <concord.root>${maven.multiModuleProjectDirectory}</concord.root>
@@ -406,8 +417,12 @@
                   <!-- A module may use the dependencies of its dependencies: HouseTest checks its imports. -->
                   <ignoredUsedUndeclaredDependencies><all>*</all></ignoredUsedUndeclaredDependencies>
                   <ignoreAllNonTestScoped>true</ignoreAllNonTestScoped>
-                  <!-- Each module inherits it. -->
-                  <ignoredUnusedDeclaredDependencies><nullness>org.jspecify:jspecify</nullness></ignoredUnusedDeclaredDependencies>
+                  <ignoredUnusedDeclaredDependencies>
+                    <!-- Each module inherits it. -->
+                    <nullness>org.jspecify:jspecify</nullness>
+                    <!-- Only the module-info.java of the client names it. -->
+                    <proxies>io.netty:netty-handler-proxy</proxies>
+                  </ignoredUnusedDeclaredDependencies>
                 </configuration>
               </execution>
             </executions>
@@ -459,51 +474,15 @@
             <version>3.12.0</version>
             <configuration>
               <doclint>none</doclint>
-              <!-- The modules run on the class path. -->
-              <legacyMode>true</legacyMode>
               <quiet>true</quiet>
               <detectJavaApiLink>false</detectJavaApiLink>
               <notimestamp>true</notimestamp>
-              <!-- packaging/java-api.txt and the generated messages; SupportedApiTest compares the lists. -->
-              <sourceFileIncludes>
-                <sourceFileInclude>io/concordkv/client/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/coordination/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/history/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/index/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/inspection/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/kv/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/series/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/site/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/transaction/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/client/validation/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/tls/TlsException.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/tls/TlsProtocols.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/tls/TlsSettings.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/junit/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/spring/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/spring/cache/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/spring/config/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/spring/coordination/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/spring/discovery/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/embedded/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/embedded/map/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/storage/engine/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/storage/engine/lsm/TableBuilder.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/Clock.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/Env.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/FileException.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/FileSystem.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/Measure.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/Scheduler.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/StoredFile.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/Timer.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/base/env/Workers.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/plugin/*.java</sourceFileInclude>
-                <sourceFileInclude>io/concordkv/proto/*/*.java</sourceFileInclude>
-              </sourceFileIncludes>
-              <!-- Resolves the internal classes that the included sources use. -->
-              <additionalOptions><option>--source-path "${project.build.sourceDirectory}"</option></additionalOptions>
+              <sourceFileIncludes><include>${javadoc.sources}</include></sourceFileIncludes>
+              <!-- The internal packages of the jars without a module-info.java. -->
+              <sourceFileExcludes>
+                <exclude>io/concordkv/proto/*.java</exclude>
+                <exclude>io/concordkv/spring/support/*.java</exclude>
+              </sourceFileExcludes>
             </configuration>
             <executions>
               <execution>

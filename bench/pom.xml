@@ -11,6 +11,7 @@
   <artifactId>bench</artifactId>
 
   <properties>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
     <foreign.stores.args>@${project.basedir}/foreign-stores.args</foreign.stores.args>
   </properties>
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes the Javadoc of the API in java-api.txt to the new directory $1. A broken reference fails it.
+# Writes the Javadoc of the supported API to the new directory $1. A broken reference fails it.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 libraries=$root/clients/spring/target/javadoc-classpath
@@ -11,18 +11,13 @@ title="ConcordKV $(sed -n 's#^  <version>\(.*\)</version>#\1#p' pom.xml) API"
 
 classpath=
 set --
-while read -r module package types; do
-  case $module in '#'* | '') continue ;; esac
+for module in clients/java clients/junit clients/spring lib/base lib/embedded lib/storage lib/tls plugins/api; do
   classpath=$classpath$module/target/classes:
-  folder=$module/src/main/java/io/concordkv/$(echo "$package" | tr . /)
-  if [ -z "$types" ]; then
-    set -- "$@" "$folder"/*.java
-  else
-    for type in package-info $types; do
-      set -- "$@" "$folder/$type.java"
-    done
-  fi
-done <packaging/java-api.txt
+  # In a module, the packages without this sentence are exactly its exports.
+  for package in $(find "$module/src/main/java" -name package-info.java -exec grep -L 'This package is internal' {} + | sort); do
+    set -- "$@" "${package%/*}"/*.java
+  done
+done
 
 "$(bin/find-jdk)/bin/javadoc" -J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -quiet -notimestamp --no-fonts -encoding UTF-8 \
   -Xdoclint:reference -noqualifier 'io.concordkv.proto.*:com.google.protobuf' -windowtitle "$title" -doctitle "$title" \

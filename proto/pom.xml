@@ -12,6 +12,12 @@
   <name>ConcordKV API</name>
   <description>The messages and gRPC services of ConcordKV and etcd.</description>
 
+  <properties>
+    <!-- Javadoc uses the class path, because this jar has no module-info.java. -->
+    <legacyMode>true</legacyMode>
+    <javadoc.sources>**/*.java</javadoc.sources>
+  </properties>
+
   <dependencies>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency>

@@ -19,6 +19,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>tls</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId></dependency>
+    <dependency><groupId>io.netty</groupId><artifactId>netty-handler-proxy</artifactId></dependency>
   </dependencies>
 
 </project>

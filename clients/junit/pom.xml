@@ -12,6 +12,9 @@
   <artifactId>junit</artifactId>
 
   <properties>
+    <!-- Javadoc uses the class path, because this jar has no module-info.java. -->
+    <legacyMode>true</legacyMode>
+    <javadoc.sources>**/*.java</javadoc.sources>
     <test.compiler.level>1</test.compiler.level>
   </properties>
 

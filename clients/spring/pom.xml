@@ -12,6 +12,9 @@
   <artifactId>concordkv-spring-boot-starter</artifactId>
 
   <properties>
+    <!-- Javadoc uses the class path, because this jar has no module-info.java. -->
+    <legacyMode>true</legacyMode>
+    <javadoc.sources>**/*.java</javadoc.sources>
     <test.compiler.level>1</test.compiler.level>
   </properties>
 
@@ -32,6 +35,17 @@
   </dependencies>
 
   <build>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <configuration>
+            <!-- Resolves the internal classes that the documented sources use. -->
+            <additionalOptions><option>--source-path "${project.build.sourceDirectory}"</option></additionalOptions>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
     <plugins>
       <plugin>
         <!-- Describes the properties for editors. -->

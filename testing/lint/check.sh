@@ -14,10 +14,10 @@ for module in "$@"; do
   echo "$module/target/classes:$module/target/test-classes:$(cat "$module/target/test-classpath")"
 done | tr : '\n' | awk 'NF && !seen[$0]++' | paste -sd : - | sed 's/.*/-cp "&"/' >"$work/options"
 
-# Several modules may have a package, and so its package-info.java.
+# Several modules may have a package, and so its package-info.java. All share one class path, without module-info.java.
 for module in "$@"; do
   for kind in main test; do
-    [ ! -d "$module/src/$kind/java" ] || find "$module/src/$kind/java" -name '*.java'
+    [ ! -d "$module/src/$kind/java" ] || find "$module/src/$kind/java" -name '*.java' ! -name module-info.java
   done
 done | awk -F '/src/[a-z]+/java/' '$2 !~ /package-info.java$/ || !seen[$2]++' >"$work/sources"
 [ -s "$work/sources" ] || exit 0

@@ -1,5 +1,6 @@
-/// Starts programs with the caller's environment, and tracks their subprocesses. This package is
-/// internal.
+/// Starts programs with the caller's environment, and tracks their subprocesses.
+///
+/// This package is internal.
 @NullMarked
 package io.concordkv.cli.job;
 

@@ -70,7 +70,7 @@ public final class ConcordClient implements AutoCloseable {
     return open(options, unchanged -> {});
   }
 
-  /// As [#open(ClientOptions)], for frameworks.
+  /// Creates a client whose gRPC channels a framework can customize.
   ///
   /// @param channels changes the connection to each endpoint: it may add interceptors, or replace
   ///   the TLS context
@@ -78,8 +78,8 @@ public final class ConcordClient implements AutoCloseable {
     return new ConcordClient(options, channels);
   }
 
-  /// As [#open(ClientOptions)]. A message above `maxBytes` ends its call or watch with
-  /// `RESOURCE_EXHAUSTED`, before it takes memory.
+  /// Creates a client that limits the size of responses. A message above `maxBytes` ends its call
+  /// or watch with `RESOURCE_EXHAUSTED`, before it takes memory.
   public static ConcordClient openWithResponseLimit(ClientOptions options, int maxBytes) {
     return open(options, channel -> channel.intercept(new ResponseLimit(maxBytes)));
   }
@@ -175,6 +175,7 @@ public final class ConcordClient implements AutoCloseable {
   }
 
   /// Internal: the calls of the command line and the members. They can change in any release.
+  @SuppressWarnings("exports")
   public InternalCalls internal() {
     JournalClient journals =
         (request, writes, timeout) ->
@@ -208,8 +209,8 @@ public final class ConcordClient implements AutoCloseable {
     return transact(TransactionOptions.DEFAULT, block);
   }
 
-  /// As [#transact(Function)], with any combination of a priority, a deadline and an idempotency
-  /// key. [TransactionOptions] describes their errors.
+  /// Runs `block` in a [serializable transaction][#transact(Function)] with any combination of a
+  /// priority, a deadline and an idempotency key. [TransactionOptions] describes their errors.
   public <T extends @Nullable Object> T transact(
       TransactionOptions options, Function<Transaction, T> block) {
     var unkeyed = options.timeout().map(requests::within).orElse(requests);

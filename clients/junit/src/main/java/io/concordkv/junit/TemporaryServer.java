@@ -37,7 +37,8 @@ final class TemporaryServer implements AutoCloseable {
     }
   }
 
-  /// @param command empty: this process if possible, else `concord`
+  /// @param command starts the server. If it is empty, the server runs in this process if possible,
+  ///   and otherwise as `concord`
   TemporaryServer(String command) {
     try {
       directory = Files.createTempDirectory("concord-test");
@@ -50,7 +51,7 @@ final class TemporaryServer implements AutoCloseable {
               "--advertise-client-urls=" + url,
               "--listen-peer-urls=http://" + HOST + ":" + ports.get(1));
       member =
-          command.isEmpty() && hasMemberModule()
+          command.isEmpty() && canRunInProcess()
               ? MemberInProcess.start(flags)
               : new LaunchedMember(
                       command.isEmpty() ? "concord" : command, flags, directory.resolve("log"))
@@ -74,12 +75,14 @@ final class TemporaryServer implements AutoCloseable {
     }
   }
 
-  private static boolean hasMemberModule() {
-    return TemporaryServer.class.getResource("/io/concordkv/member/process/RunningServer.class")
-        != null;
+  /// A member uses packages that the client does not export on the module path.
+  private static boolean canRunInProcess() {
+    return !ConcordClient.class.getModule().isNamed()
+        && TemporaryServer.class.getResource("/io/concordkv/member/process/RunningServer.class")
+            != null;
   }
 
-  /// @param shards 0: an etcd keyspace
+  /// @param shards the number of shards, or 0 for an etcd keyspace
   OwnKeyspace newKeyspace(int shards) {
     var name = "test-" + keyspaces.incrementAndGet();
     var settings = KeyspaceSettings.newBuilder().setTransactions(true).build();

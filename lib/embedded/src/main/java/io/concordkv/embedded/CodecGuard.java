@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 /// locks no key and adds nothing to a transaction's read set.
 ///
 /// @hidden
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@SuppressWarnings({"exports", "InvalidBlockTag"}) // Error Prone does not know @hidden
 public final class CodecGuard {
   private final ConcordDb db;
   private final Bytes prefix;

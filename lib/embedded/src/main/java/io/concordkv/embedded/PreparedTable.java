@@ -2,6 +2,7 @@ package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.real.RealEnv;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.store.IngestionJob;
@@ -10,7 +11,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Files of sorted pairs that [ConcordDb#ingest] adds to a store at once.
+/// Writes a file of sorted pairs, which [ConcordDb#ingest] adds to a store at once. Used by one
+/// thread at a time.
 ///
 /// ```java
 /// try (var table = PreparedTable.create(Path.of("users.table"))) {
@@ -21,15 +23,42 @@ import java.util.concurrent.CompletableFuture;
 /// }
 /// db.ingest(List.of(Path.of("users.table")));
 /// ```
-public final class PreparedTable {
-  private PreparedTable() {}
+public final class PreparedTable implements AutoCloseable {
+  private final TableBuilder builder;
+
+  private PreparedTable(TableBuilder builder) {
+    this.builder = builder;
+  }
 
   /// Creates the new file `file` in an existing directory. No store has to be open.
-  public static TableBuilder create(Path file) {
+  public static PreparedTable create(Path file) {
     requireNonNull(file, "file");
     var absolute = file.toAbsolutePath().normalize();
-    return TableBuilder.create(
-        RealEnv.filesUnder(absolute.getRoot()), absolute.toString(), RealEnv.chance());
+    return new PreparedTable(
+        TableBuilder.create(
+            RealEnv.filesUnder(absolute.getRoot()), absolute.toString(), RealEnv.chance()));
+  }
+
+  /// Adds a key-value pair. Keys must ascend, each once. Any other key throws a `ConcordException`
+  /// with `BAD_TABLE`, and the file stays usable without it.
+  public void put(Bytes key, Bytes value) {
+    builder.put(key, value);
+  }
+
+  /// Adds a tombstone, which deletes the key from the store. Its key must follow the previous one.
+  public void delete(Bytes key) {
+    builder.delete(key);
+  }
+
+  /// Completes the file and makes it durable. Throws a `ConcordException` if it has no entries.
+  public void finish() {
+    builder.finish();
+  }
+
+  /// Removes the file unless it is finished.
+  @Override
+  public void close() {
+    builder.close();
   }
 
   /// The absolute paths of `tables`.
@@ -42,12 +71,12 @@ public final class PreparedTable {
 
   /// The request to ingest the tables at `paths` under that transaction number.
   static IngestionJob.Request order(
-      List<String> paths, long transaction, CompletableFuture<Outcome> answer) {
+      List<String> paths, long transaction, CompletableFuture<Outcome> outcome) {
     return new IngestionJob.Request(
         RealEnv.filesUnder(Path.of("").toAbsolutePath().getRoot()),
         paths,
         transaction,
-        answer::complete,
-        answer::completeExceptionally);
+        outcome::complete,
+        outcome::completeExceptionally);
   }
 }

@@ -24,10 +24,11 @@ public final class Snapshot implements AutoCloseable {
 
   private final Cleaner.Cleanable closer;
 
-  /// Null: unknown.
+  /// The store of this snapshot, or null if it is unknown.
   private final @Nullable ConcordDb store;
 
   /// Internal: applications call [ConcordDb#snapshot()].
+  @SuppressWarnings("exports")
   public Snapshot(SharedView content) {
     this(content, null);
   }

@@ -118,7 +118,7 @@ final class NamingRules {
         .entrySet()
         .stream()
         .filter(each -> each.getValue().size() > 1)
-        .filter(each -> !each.getKey().equals("package-info.java"))
+        .filter(each -> !each.getKey().endsWith("-info.java"))
         .map(each -> each.getKey() + " is in " + each.getValue())
         .toList();
   }

@@ -42,13 +42,11 @@ final class PublicApi {
     this.types = types;
   }
 
-  /// Returns all public types of the packages of `samples`, and those of `trees` with their
-  /// subpackages.
-  static PublicApi besides(List<Class<?>> samples, List<Class<?>> trees) {
+  /// Returns all public types in the packages of `samples`, and in their subpackages.
+  static PublicApi below(List<Class<?>> samples) {
     return new PublicApi(
-        Stream.concat(
-                samples.stream().flatMap(sample -> classNames(sample, 1).stream()),
-                trees.stream().flatMap(sample -> classNames(sample, Integer.MAX_VALUE).stream()))
+        samples.stream()
+            .flatMap(sample -> classNames(sample).stream())
             .<Class<?>>map(PublicApi::load)
             .filter(PublicApi::visible)
             .sorted(Comparator.comparing(Class::getName))
@@ -63,15 +61,15 @@ final class PublicApi {
   }
 
   /// Returns the classes in the package of `sample`, from its directory or jar.
-  private static List<String> classNames(Class<?> sample, int depth) {
+  private static List<String> classNames(Class<?> sample) {
     try {
       var place = Path.of(sample.getProtectionDomain().getCodeSource().getLocation().toURI());
       var folder = sample.getPackageName().replace('.', '/');
       if (Files.isDirectory(place)) {
-        return classNames(sample, place.resolve(folder), depth);
+        return classNames(sample, place.resolve(folder));
       }
       try (var jar = FileSystems.newFileSystem(place)) {
-        return classNames(sample, jar.getPath(folder), depth);
+        return classNames(sample, jar.getPath(folder));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -80,9 +78,8 @@ final class PublicApi {
     }
   }
 
-  private static List<String> classNames(Class<?> sample, Path folder, int depth)
-      throws IOException {
-    try (var files = Files.walk(folder, depth)) {
+  private static List<String> classNames(Class<?> sample, Path folder) throws IOException {
+    try (var files = Files.walk(folder)) {
       return files
           .map(file -> folder.relativize(file).toString().replace('/', '.'))
           .filter(name -> name.endsWith(".class") && !name.endsWith("package-info.class"))

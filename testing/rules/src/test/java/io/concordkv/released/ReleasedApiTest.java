@@ -3,15 +3,12 @@ package io.concordkv.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.Env;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.embedded.ConcordDb;
-import io.concordkv.embedded.map.StoredMap;
 import io.concordkv.junit.ConcordTest;
 import io.concordkv.plugin.PluginSettings;
 import io.concordkv.spring.ConcordProperties;
 import io.concordkv.storage.engine.Engine;
-import io.concordkv.storage.engine.lsm.TableBuilder;
 import io.concordkv.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,21 +26,18 @@ import org.junit.jupiter.api.Test;
 class ReleasedApiTest {
   private static final Path FILE = Path.of("src", "test", "resources", "released", "api.txt");
 
-  /// A type in the top package of each library for clients.
-  private static final List<Class<?>> WHOLE =
-      List.of(ConcordClient.class, TlsSettings.class, ConcordTest.class, ConcordProperties.class);
-
+  /// The public types below the top package of each library.
   private static final PublicApi TYPES =
-      PublicApi.besides(
+      PublicApi.below(
           List.of(
               Bytes.class,
-              Env.class,
-              PluginSettings.class,
+              ConcordClient.class,
               ConcordDb.class,
-              StoredMap.class,
+              ConcordProperties.class,
+              ConcordTest.class,
               Engine.class,
-              TableBuilder.class),
-          WHOLE);
+              PluginSettings.class,
+              TlsSettings.class));
 
   /// A type of the project, except for the generated messages.
   private static final Pattern OWN_TYPE =
@@ -86,7 +80,7 @@ class ReleasedApiTest {
 
   /// Returns the signatures that name only supported types. Others are usable only in the project.
   private static SortedMap<String, Set<String>> supported() throws IOException {
-    var api = ApiPackage.all();
+    var api = ApiModule.all();
     Predicate<String> internal =
         text ->
             OWN_TYPE

@@ -54,7 +54,7 @@ final class ReleasedErrorsAndMetricsTest {
     var sources = sources();
     var lines = new TreeSet<String>();
     for (var page : List.of("docs/reference/metrics.md", "docs/develop/sinks.md")) {
-      for (var row : Files.readAllLines(ApiPackage.ROOT.resolve(page))) {
+      for (var row : Files.readAllLines(ApiModule.ROOT.resolve(page))) {
         if (!row.matches("\\| `(concord|concordkv|etcd|grpc|os|process)_.*")) {
           continue;
         }
@@ -81,7 +81,7 @@ final class ReleasedErrorsAndMetricsTest {
     var text = new StringBuilder();
     for (var module :
         List.of("cli", "core/edge", "features/inspection", "features/series", "server")) {
-      try (var files = Files.walk(ApiPackage.ROOT.resolve(module).resolve("src/main/java"))) {
+      try (var files = Files.walk(ApiModule.ROOT.resolve(module).resolve("src/main/java"))) {
         for (var file : files.filter(Files::isRegularFile).toList()) {
           text.append(Files.readString(file));
         }

@@ -35,13 +35,15 @@ public final class HistoryGuard {
   private volatile boolean doubted;
   private volatile boolean changed;
 
+  /// Creates a guard that accepts the first history ID that it sees.
+  public HistoryGuard() {}
+
   /// Opens the guarded client.
   public ConcordClient open(ClientOptions options) {
     return ConcordClient.open(options, channel -> channel.intercept(new Interceptor()));
   }
 
-  /// The accepted history ID. It is empty until the cluster reports one, which etcd and older
-  /// releases never do.
+  /// The accepted history ID. It is empty until the cluster reports one, which etcd never does.
   public String history() {
     return history;
   }
@@ -51,7 +53,8 @@ public final class HistoryGuard {
     return changed;
   }
 
-  /// As [#changed()], for a client that only watches.
+  /// Whether the history ID has changed, for a client that only watches and so has no responses
+  /// that would show it.
   ///
   /// @param read reads any key; it runs after a watch has met another history. While the history is
   ///   unknown it runs once a second: an upgraded cluster cannot name it in an open watch

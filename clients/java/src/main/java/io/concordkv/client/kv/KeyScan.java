@@ -86,6 +86,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   ///
   /// @param shards the shards of a sharded keyspace that can have keys of the range
   /// @param await waits for a response
+  @SuppressWarnings("exports")
   public KeyScan(
       List<ScannedShard> shards,
       Function<CompletableFuture<RangeResponse>, RangeResponse> await,

@@ -19,6 +19,9 @@ public final class KvBatch {
   private final TxnRequest.Builder request = TxnRequest.newBuilder();
   private boolean otherwise;
 
+  /// Creates a batch without conditions or operations.
+  public KvBatch() {}
+
   private static ByteString bytes(String text) {
     return Utf8Text.encode(text);
   }
@@ -33,7 +36,7 @@ public final class KvBatch {
             .build());
   }
 
-  /// As [#ifValue(ByteString, ByteString)], with strings encoded as UTF-8.
+  /// Adds the condition that the key exists and has this value. The strings are encoded as UTF-8.
   public KvBatch ifValue(String key, String value) {
     return ifValue(bytes(key), bytes(value));
   }
@@ -50,7 +53,8 @@ public final class KvBatch {
             .build());
   }
 
-  /// As [#ifRevision(ByteString, long)], with strings encoded as UTF-8.
+  /// Adds the condition that a UTF-8 key was [last modified][#ifRevision(ByteString, long)] at this
+  /// revision.
   public KvBatch ifRevision(String key, long modRevision) {
     return ifRevision(bytes(key), modRevision);
   }
@@ -96,7 +100,8 @@ public final class KvBatch {
     return add(RequestOp.newBuilder().setRequestPut(put).build());
   }
 
-  /// As [#put(ByteString, ByteString)], with strings encoded as UTF-8.
+  /// Adds a write that creates or replaces a key, without a lease. The strings are encoded as
+  /// UTF-8.
   public KvBatch put(String key, String value) {
     return put(bytes(key), bytes(value));
   }
@@ -107,7 +112,7 @@ public final class KvBatch {
     return add(RequestOp.newBuilder().setRequestDeleteRange(delete).build());
   }
 
-  /// As [#delete(ByteString)], with strings encoded as UTF-8.
+  /// Adds the deletion of a UTF-8 key. A missing key is not an error.
   public KvBatch delete(String key) {
     return delete(bytes(key));
   }
@@ -126,7 +131,7 @@ public final class KvBatch {
         RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)).build());
   }
 
-  /// As [#get(ByteString)], with strings encoded as UTF-8.
+  /// Adds a read of a UTF-8 key, which sees the earlier writes of the batch.
   public KvBatch get(String key) {
     return get(bytes(key));
   }

@@ -8,25 +8,23 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /// The methods of the client's supported API, as `Type.method`. Overloads share a name.
 final class PublicCalls {
-  private static final String MODULE = "clients/java";
+  private static final Pattern EXPORT = Pattern.compile("exports (\\S+);");
   private static final Set<String> OF_ALL_OBJECTS = Set.of("equals", "hashCode", "toString");
 
   private PublicCalls() {}
 
   static SortedSet<String> names() throws IOException, ClassNotFoundException {
-    var root = Path.of(System.getProperty("concord.root"));
+    var sources = Path.of(System.getProperty("concord.root"), "clients/java/src/main/java");
+    var descriptor = Files.readString(sources.resolve("module-info.java"));
     var names = new TreeSet<String>();
-    for (var line : Files.readAllLines(root.resolve("packaging/java-api.txt"))) {
-      var words = List.of(line.split(" +"));
-      if (words.get(0).equals(MODULE)) {
-        var name = "io.concordkv." + words.get(1);
-        var folder = root.resolve(MODULE + "/src/main/java/" + name.replace('.', '/'));
-        for (var type : words.size() > 2 ? words.subList(2, words.size()) : types(folder)) {
-          add(Class.forName(name + "." + type), names);
-        }
+    for (var export : EXPORT.matcher(descriptor).results().toList()) {
+      var name = export.group(1);
+      for (var type : types(sources.resolve(name.replace('.', '/')))) {
+        add(Class.forName(name + "." + type), names);
       }
     }
     return names;

@@ -10,6 +10,7 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /// The keys of a store. New files use the last one; the others decrypt older files.
+@SuppressWarnings("exports") // for the internal methods
 public final class EncryptionKeys implements KeyRing {
   private static final int MAX_KEYS = 1000;
 

@@ -8,6 +8,7 @@ import java.util.random.RandomGenerator;
 /// The environment of one event loop: time, files, threads and random numbers. A custom storage
 /// engine gets one from its store. Only ConcordKV implements it, so it can gain methods in any
 /// release.
+@SuppressWarnings("exports") // for the internal methods
 public interface Env {
   /// The source of monotonic and wall-clock time. A simulation replaces it with virtual time.
   Clock clock();

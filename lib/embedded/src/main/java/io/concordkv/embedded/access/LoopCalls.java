@@ -59,7 +59,7 @@ public final class LoopCalls {
     return call(loop, task, null);
   }
 
-  /// As [#call(Scheduler, Consumer)], for a task that may wait for a lock.
+  /// Runs a task that may wait for a lock on `loop`, and waits until it completes the future.
   ///
   /// @param cancel ends that wait. After an interrupt it runs on the loop, repeatedly until the
   ///   future is complete, since the wait may begin later
@@ -127,7 +127,7 @@ public final class LoopCalls {
     return stopReason.get() != null;
   }
 
-  /// As [#hasStopped()] without a memory barrier, so it may miss a concurrent stop.
+  /// Whether the store has stopped. It has no memory barrier, so it may miss a concurrent stop.
   boolean seemsStopped() {
     return stopReason.getPlain() != null;
   }
@@ -148,13 +148,13 @@ public final class LoopCalls {
     }
   }
 
-  /// Completes `answer` with the result of `work`, or with its exception, which then is no failure
+  /// Completes `result` with the value of `work`, or with its exception, which then is no failure
   /// of the loop.
-  public static <T> void completeWith(CompletableFuture<T> answer, Supplier<T> work) {
+  public static <T> void completeWith(CompletableFuture<T> result, Supplier<T> work) {
     try {
-      answer.complete(work.get());
+      result.complete(work.get());
     } catch (RuntimeException | Error failed) {
-      answer.completeExceptionally(failed);
+      result.completeExceptionally(failed);
     }
   }
 }

@@ -55,7 +55,7 @@ final class InterruptTest {
     var file = directory.resolve("table");
     try (var table = PreparedTable.create(file)) {
       table.put(KEY, VALUE);
-      var _ = table.finish();
+      table.finish();
     }
     try (var store = new TriedStore(directory.resolve("db"), "lsm");
         var holder = store.db.begin(Isolation.SERIALIZABLE, Control.PESSIMISTIC);

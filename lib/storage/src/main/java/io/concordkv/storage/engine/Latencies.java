@@ -15,6 +15,9 @@ public final class Latencies {
   /// The longest one, which also bounds the quantiles.
   private long max;
 
+  /// Creates an empty histogram.
+  public Latencies() {}
+
   /// Records one duration. A negative one counts as 0.
   public void add(long nanos) {
     long duration = Math.max(0, nanos);

@@ -88,6 +88,7 @@ public final class LoadedPlugin {
 
   /// Creates all implementations of an interface that the plugin names.
   public <T> List<T> services(Class<T> type) {
+    LoadedPlugin.class.getModule().addUses(type);
     return call(
         () -> ServiceLoader.load(type, loader).stream().map(ServiceLoader.Provider::get).toList());
   }

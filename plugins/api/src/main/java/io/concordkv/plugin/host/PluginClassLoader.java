@@ -29,6 +29,13 @@ final class PluginClassLoader extends URLClassLoader {
         // A program with an embedded store may lack SLF4J; the plugin may have it.
       }
     }
-    return super.loadClass(name, resolve);
+    synchronized (getClassLoadingLock(name)) {
+      var found = super.loadClass(name, resolve);
+      // In a modular program, the parent also finds the libraries on the module path.
+      boolean isShadowed =
+          getSystemClassLoader().equals(found.getClassLoader())
+              && findResource(name.replace('.', '/') + ".class") != null;
+      return isShadowed ? findClass(name) : found;
+    }
   }
 }

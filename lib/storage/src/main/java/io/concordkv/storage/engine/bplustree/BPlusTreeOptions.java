@@ -48,7 +48,7 @@ public record BPlusTreeOptions(
         unitBytes, maxLeafUnits, branchUnits, order, deltaBytes, maxDeltas, bytes, memtable);
   }
 
-  public BPlusTreeOptions withOrder(int limit) {
+  BPlusTreeOptions withOrder(int limit) {
     return new BPlusTreeOptions(
         unitBytes, maxLeafUnits, branchUnits, limit, deltaBytes, maxDeltas, cacheBytes, memtable);
   }

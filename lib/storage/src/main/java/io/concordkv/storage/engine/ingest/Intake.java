@@ -19,9 +19,6 @@ public interface Intake {
   /// For each file the range from its first to its last key. Available after the last step.
   List<KeyRange> ranges();
 
-  /// The number of pairs and deletions copied so far.
-  long entries();
-
   /// Discards the copies. Not allowed after [IngestingEngine#take].
   void abandon();
 }

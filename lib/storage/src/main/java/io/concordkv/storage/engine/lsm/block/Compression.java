@@ -34,6 +34,17 @@ public enum Compression {
 
   private static final Compression[] BY_CODE = values();
 
+  // aircompressor has no module name, so Gradle and Maven put it on the class path even for a
+  // modular program. No `requires` can name it there.
+  static {
+    var own = Compression.class.getModule();
+    try {
+      own.addReads(Class.forName("io.airlift.compress.v3.Compressor").getModule());
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException("the library io.airlift:aircompressor-v3 is missing", e);
+    }
+  }
+
   public final int code;
 
   /// The largest number of bytes that one compressed byte can represent.

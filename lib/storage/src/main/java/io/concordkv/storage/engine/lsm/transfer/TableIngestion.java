@@ -182,11 +182,6 @@ public final class TableIngestion implements Intake {
     return new KeyRange(table.info().smallest(), table.info().largest().successor());
   }
 
-  @Override
-  public long entries() {
-    return entries;
-  }
-
   /// Chooses a level for each table, on the loop, after all earlier writes are in tables. Returns
   /// false if the tables need newer ids ([#copyAgain]).
   public boolean place(Levels levels, RunningCompactions running) {

@@ -1,0 +1,5 @@
+module example {
+  requires io.concordkv.client;
+  requires io.concordkv.embedded;
+  requires io.concordkv.plugin;
+}

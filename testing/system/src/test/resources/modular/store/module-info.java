@@ -1,0 +1,4 @@
+module example {
+  requires io.concordkv.embedded;
+  requires io.concordkv.plugin;
+}
