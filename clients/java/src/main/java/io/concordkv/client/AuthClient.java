@@ -168,8 +168,8 @@ public final class AuthClient {
 
   /// Lets a role read or write a range of keys.
   ///
-  /// @param permission its range end is exclusive; empty: the single key; one zero byte: all keys
-  ///   from its key on
+  /// @param permission its range end is exclusive. An empty end selects the single key, and one
+  ///   zero byte selects all keys from its key on
   public AuthRoleGrantPermissionResponse grantPermission(String role, Permission permission) {
     return calls.awaitWrite(
         AuthGrpc.getRoleGrantPermissionMethod(),

@@ -85,7 +85,7 @@ final class CallAttempt<Q, A> {
   private volatile boolean metStandby;
 
   /// @param order the candidates
-  /// @param token identifies the user; empty: none
+  /// @param token identifies the user, or is empty for a call without one
   /// @param headers further headers of the call
   CallAttempt(
       CallRouter calls,

@@ -63,10 +63,10 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   private final WatchSessions watches;
   private final WriteKeys keys;
 
-  /// The deadline of all calls of a transaction; null: none.
+  /// The deadline of all calls of a transaction, or null if there is none.
   private final @Nullable Deadline end;
 
-  /// The request of a write that this view sends; null: its calls have no idempotency key.
+  /// The request of a write that this view sends, or null if its calls have no idempotency key.
   private final KeyedWrite.@Nullable Request keyed;
 
   CallRouter(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
@@ -132,7 +132,8 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return new CallRouter(this, options.withCallTimeout(timeout), end, keyed);
   }
 
-  /// Returns the same connections with a deadline for all calls and pauses; null: none.
+  /// Returns the same connections with a deadline for all calls and pauses. Null removes the
+  /// deadline.
   CallRouter withDeadline(@Nullable Deadline deadline) {
     return new CallRouter(this, options, deadline, keyed);
   }
@@ -343,7 +344,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return call(method, request, CallKind.READ, this);
   }
 
-  /// As [#read], for data that a member can return without a leader.
+  /// Sends a read of data that a member can return without a leader. Several members may get it.
   <Q, A> CompletableFuture<A> localRead(MethodDescriptor<Q, A> method, Q request) {
     return call(method, request, CallKind.LOCAL_READ, this);
   }
@@ -372,21 +373,23 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return call(method, request, CallKind.WRITE, this);
   }
 
-  /// As [#read], for several keyspaces. The call has the tokens for all of them.
+  /// Sends a read for several keyspaces, with the tokens for all of them. Several members may get
+  /// it.
   <Q, A> CompletableFuture<A> readKeyspaces(
       MethodDescriptor<Q, A> method, Q request, MemberOrder order) {
     return logins.with(
         this::untilDeadline, headers -> call(method, request, CallKind.READ, order, headers));
   }
 
-  /// As [#write], for several keyspaces. The call has the tokens for all of them.
+  /// Sends a write for several keyspaces, with the tokens for all of them. It is executed at most
+  /// once.
   <Q, A> CompletableFuture<A> writeKeyspaces(
       MethodDescriptor<Q, A> method, Q request, MemberOrder order) {
     return logins.with(
         this::untilDeadline, headers -> call(method, request, CallKind.WRITE, order, headers));
   }
 
-  /// As [#read], in another keyspace and as its user.
+  /// Sends a read to another keyspace, as the user of that keyspace.
   <Q, A> CompletableFuture<A> readIn(String keyspace, MethodDescriptor<Q, A> method, Q request) {
     var header = KeyspaceClient.header(keyspace);
     return logins

@@ -31,8 +31,8 @@ public abstract sealed class ClientException extends RuntimeException {
     super(message, cause);
   }
 
-  /// The name of the error, such as `PERMISSION_DENIED`; empty: it has none. Unlike the message, it
-  /// is the same in all releases.
+  /// The name of the error, such as `PERMISSION_DENIED`, or an empty string if it has none. Unlike
+  /// the message, it is the same in all releases.
   public String errorName() {
     return ErrorNames.of(getCause());
   }
@@ -220,7 +220,7 @@ public abstract sealed class ClientException extends RuntimeException {
     }
   }
 
-  /// No endpoint accepted a connection or answered, so the request was not sent.
+  /// No endpoint accepted a connection or responded, so the request was not sent.
   public static final class Unreachable extends ClientException {
     private final List<Failure> failures;
 
@@ -307,8 +307,8 @@ public abstract sealed class ClientException extends RuntimeException {
 
     /// Returns this failure as that of a whole write.
     ///
-    /// @param key null: the application cannot ask again
-    /// @param resend the failure of a resent request; null: there was none
+    /// @param key the idempotency key, or null if the application cannot ask again
+    /// @param resend the failure of a resent request, or null if there was none
     OutcomeUnknown of(@Nullable String key, @Nullable ClientException resend) {
       var later =
           resend == null

@@ -80,7 +80,7 @@ public final class ClientOptions {
     return of(Arrays.stream(endpoints).map(Endpoint::parse).toList());
   }
 
-  /// As [#of(String...)], for parsed endpoints.
+  /// Returns options for these parsed endpoints, with dial and call timeouts of 5 s.
   public static ClientOptions of(List<Endpoint> endpoints) {
     return new ClientOptions(new Values()).withEndpoints(endpoints);
   }
@@ -152,7 +152,7 @@ public final class ClientOptions {
 
   /// Sends all connections through an HTTP proxy, or through none.
   ///
-  /// @param url `http://host:port` or `none`; empty: the variable `CONCORD_PROXY` decides
+  /// @param url `http://host:port` or `none`. If it is empty, the variable `CONCORD_PROXY` decides
   public ClientOptions withProxy(String url) {
     return with(it -> it.proxy = ProxyRule.parse(url));
   }
@@ -182,7 +182,7 @@ public final class ClientOptions {
     return withCredentialsOf(keyspaceName, new Credentials.Password(name, password));
   }
 
-  /// As [#withUserOf], with other credentials.
+  /// Adds the credentials for another keyspace, for transactions over several keyspaces.
   public ClientOptions withCredentialsOf(String keyspaceName, Credentials other) {
     checkKeyspace(keyspaceName);
     var all = new HashMap<>(keyspaceCredentials());

@@ -37,8 +37,7 @@ public final class ClusterClient {
     return CallRouter.await(membersAsync(linearizable));
   }
 
-  /// As [#members(boolean)], without blocking. If the call fails, the future completes
-  /// exceptionally.
+  /// Lists the members without blocking. If the call fails, the future completes exceptionally.
   public CompletableFuture<MemberListResponse> membersAsync(boolean linearizable) {
     var request = MemberListRequest.newBuilder().setLinearizable(linearizable).build();
     return linearizable
@@ -55,8 +54,8 @@ public final class ClusterClient {
     return calls.awaitWrite(ClusterGrpc.getMemberAddMethod(), request);
   }
 
-  /// As [#add], for a member that votes but stores no data. A server without support for witnesses
-  /// adds a full member: check the role in the response.
+  /// Adds a witness, which votes but stores no data. Start its node afterwards. etcd adds a full
+  /// member instead: check the role in the response.
   public MemberAddResponse addWitness(List<String> peerUrls) {
     var request = MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsWitness(true).build();
     return calls.awaitWrite(ClusterGrpc.getMemberAddMethod(), request);

@@ -35,7 +35,8 @@ public sealed interface Credentials {
     }
   }
 
-  /// As [Password], for a password that expires, such as a token of OpenID Connect.
+  /// A user whose password is supplied for each login, because it expires, as a token of OpenID
+  /// Connect does.
   ///
   /// @param password called for each login, on a thread of its own. It may block for 30 s. If it
   ///   throws, the waiting calls fail with its exception

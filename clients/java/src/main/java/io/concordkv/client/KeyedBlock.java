@@ -65,7 +65,7 @@ final class KeyedBlock {
         : KeyedWrite.saysTaken(failure) || failure instanceof CancellationException;
   }
 
-  /// @param ofBlock the failure of the transaction; null: it has ended without a write
+  /// @param ofBlock the failure of the transaction, or null if it has ended without a write
   private void lookUp(TransactionRequests requests, @Nullable RuntimeException ofBlock) {
     try {
       requests.lookUpKey();

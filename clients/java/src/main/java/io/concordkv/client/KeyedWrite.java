@@ -58,7 +58,7 @@ final class KeyedWrite<A> {
   /// Routes one request of a write.
   interface Sender<A> {
     /// @param calls adds the headers of the key
-    /// @param ageMillis the time since the first request; 0: this is the first one
+    /// @param ageMillis the time since the first request, or 0 if this is the first one
     CompletableFuture<A> send(CallRouter calls, long ageMillis);
   }
 

@@ -112,7 +112,7 @@ public final class KeyspaceClient {
     return create(name, KeyspaceSettings.getDefaultInstance());
   }
 
-  /// As [#create(String)]. Settings that are not set have their defaults.
+  /// Creates an empty keyspace with these settings. Settings that are not set have their defaults.
   public Keyspace create(String name, KeyspaceSettings settings) {
     var request = CreateKeyspaceRequest.newBuilder().setName(name).setSettings(settings).build();
     return calls.awaitWrite(KeyspacesGrpc.getCreateMethod(), request).getKeyspace();
@@ -194,7 +194,8 @@ public final class KeyspaceClient {
 
   /// Removes the binding of a certificate, and ends its connections.
   ///
-  /// @param forget false: all keyspaces refuse it; true: it is like one that was never bound
+  /// @param forget if true, the certificate is like one that was never bound. Otherwise all
+  ///   keyspaces refuse it
   public void unbind(String certificateName, boolean forget) {
     var request =
         UnbindCertificateRequest.newBuilder()

@@ -90,17 +90,19 @@ public final class KvClient {
     return answer.getKvsList().stream().findFirst();
   }
 
-  /// As [#get(ByteString)], with strings encoded as UTF-8.
+  /// Returns the latest version of a UTF-8 key, or an empty result if it does not exist. The read
+  /// is linearizable.
   public Optional<KeyValue> get(String key) {
     return get(Utf8Text.encode(key));
   }
 
-  /// As [#get(String)], but returns only the value, as text.
+  /// Returns the latest value of a key as text, or an empty result if the key does not exist.
   public Optional<String> getText(String key) {
     return get(key).map(pair -> pair.getValue().toStringUtf8());
   }
 
-  /// As [#getAll], with the keys and values as text.
+  /// Returns the latest values of several keys as text, [all as of one revision][#getAll]. Missing
+  /// keys are omitted.
   public Map<String, String> getTexts(Collection<String> keys) {
     var texts = new LinkedHashMap<String, String>();
     getAll(keys.stream().map(Utf8Text::encode).toList())
@@ -156,7 +158,8 @@ public final class KvClient {
   /// Reads a range from a snapshot, as [#scanSnapshot] does, in one response.
   ///
   /// @param request without a revision, and not serializable
-  /// @param cursor from an earlier response, to read the same snapshot; empty: take a new one
+  /// @param cursor from an earlier response, to read the same snapshot. An empty list takes a new
+  ///   snapshot
   public SnapshotReadResponse rangeSnapshot(RangeRequest request, List<WatchPosition> cursor) {
     return routing.rangeSnapshot(StoreGrpc.getSnapshotMethod(), request, cursor);
   }
@@ -172,7 +175,8 @@ public final class KvClient {
     return put(PutRequest.newBuilder().setKey(key).setValue(value).build());
   }
 
-  /// As [#put(ByteString, ByteString)], with strings encoded as UTF-8.
+  /// Creates a key or replaces its value, and detaches it from any lease. The strings are encoded
+  /// as UTF-8.
   ///
   /// @throws ClientException.OutcomeUnknown if the write was sent, but may or may not have been
   ///   applied
@@ -191,7 +195,8 @@ public final class KvClient {
     return IndependentPuts.send(this, puts);
   }
 
-  /// As [#putAll(List)], with strings encoded as UTF-8. Returns the results by key.
+  /// Sends [independent puts][#putAll(List)] of UTF-8 strings, and returns the results by key. The
+  /// puts are not atomic.
   public Map<String, PutResult> putAll(Map<String, String> texts) {
     var puts = new LinkedHashMap<String, PutRequest>();
     texts.forEach((key, value) ->
@@ -224,12 +229,13 @@ public final class KvClient {
     return add(key, delta, AddOptions.DEFAULT);
   }
 
-  /// As [#add(ByteString, long, AddOptions)], with the key encoded as UTF-8.
+  /// [Atomically adds][#add(ByteString, long, AddOptions)] `delta` to the integer in a UTF-8 key,
+  /// and returns the sum.
   public long add(String key, long delta, AddOptions options) {
     return add(Utf8Text.encode(key), delta, options);
   }
 
-  /// As [#add(ByteString, long)], with the key encoded as UTF-8.
+  /// Adds `delta` to the integer in a UTF-8 key, without bounds and expiry, and returns the sum.
   public long add(String key, long delta) {
     return add(key, delta, AddOptions.DEFAULT);
   }
@@ -259,7 +265,8 @@ public final class KvClient {
     return put(PutRequest.newBuilder().setKey(key).setValue(value).build(), timeToLive);
   }
 
-  /// As [#put(ByteString, ByteString, Duration)], for a request without a lease.
+  /// Sends a put whose key the cluster deletes after `timeToLive`. The request must have no lease,
+  /// because this call grants one.
   public PutResponse put(PutRequest request, Duration timeToLive) {
     if (request.getLease() != 0 || request.getIgnoreLease()) {
       throw new IllegalArgumentException("a put with a time to live gets a lease of its own");
@@ -275,7 +282,8 @@ public final class KvClient {
     }
   }
 
-  /// As [#put(ByteString, ByteString, Duration)], with strings encoded as UTF-8.
+  /// Sets a key that the cluster deletes after `timeToLive`, unless another put replaces it. The
+  /// strings are encoded as UTF-8.
   public PutResponse put(String key, String value, Duration timeToLive) {
     return put(Utf8Text.encode(key), Utf8Text.encode(value), timeToLive);
   }
@@ -289,8 +297,8 @@ public final class KvClient {
     return CallRouter.await(rangeAsync(request));
   }
 
-  /// As [#range(RangeRequest)], without blocking. If the call fails, the future completes
-  /// exceptionally.
+  /// [Reads a key or range][#range(RangeRequest)] without blocking. If the call fails, the future
+  /// completes exceptionally.
   public CompletableFuture<RangeResponse> rangeAsync(RangeRequest request) {
     return routing.range(KVGrpc.getRangeMethod(), request);
   }
@@ -306,18 +314,19 @@ public final class KvClient {
         .findFirst();
   }
 
-  /// As [#get(String, Duration)], for any range. The bound replaces the field `serializable`.
+  /// Reads a range that reflects all writes acknowledged more than `maxStaleness` ago. The bound
+  /// replaces the field `serializable`.
   public RangeResponse range(RangeRequest request, Duration maxStaleness) {
     return CallRouter.await(rangeAsync(request, maxStaleness));
   }
 
-  /// As [#range(RangeRequest, Duration)], without blocking. If the call fails, the future completes
-  /// exceptionally.
+  /// Reads a range [with bounded staleness][#range(RangeRequest, Duration)], without blocking. If
+  /// the call fails, the future completes exceptionally.
   public CompletableFuture<RangeResponse> rangeAsync(RangeRequest request, Duration maxStaleness) {
     return routing.range(request, maxStaleness);
   }
 
-  /// As [#put(ByteString, ByteString)], with options such as a lease or returning the previous
+  /// Creates a key or replaces its value, with options such as a lease or returning the previous
   /// value.
   ///
   /// @throws ClientException.Rejected with `LEASE_NOT_FOUND` if the lease has expired
@@ -327,7 +336,7 @@ public final class KvClient {
     return KeyedWrite.await(putAsync(request));
   }
 
-  /// As [#put(PutRequest)], without blocking. If the call fails, the future completes
+  /// [Sends a put][#put(PutRequest)] without blocking. If the call fails, the future completes
   /// exceptionally.
   public CompletableFuture<PutResponse> putAsync(PutRequest request) {
     return routing.write(
@@ -346,7 +355,7 @@ public final class KvClient {
     return delete(DeleteRangeRequest.newBuilder().setKey(key).build());
   }
 
-  /// As [#delete(ByteString)], with strings encoded as UTF-8.
+  /// Deletes a UTF-8 key. A missing key is not an error: the response then counts 0 deleted keys.
   public DeleteRangeResponse delete(String key) {
     return delete(Utf8Text.encode(key));
   }
@@ -371,8 +380,8 @@ public final class KvClient {
     return KeyedWrite.await(deleteAsync(request));
   }
 
-  /// As [#delete(DeleteRangeRequest)], without blocking. If the call fails, the future completes
-  /// exceptionally.
+  /// [Deletes a key or range][#delete(DeleteRangeRequest)] without blocking. If the call fails, the
+  /// future completes exceptionally.
   public CompletableFuture<DeleteRangeResponse> deleteAsync(DeleteRangeRequest request) {
     return routing.write(
         KVGrpc.getDeleteRangeMethod(),
@@ -394,8 +403,8 @@ public final class KvClient {
     return KeyedWrite.await(txnAsync(request));
   }
 
-  /// As [#txn(TxnRequest)], without blocking. If the call fails, the future completes
-  /// exceptionally.
+  /// [Executes a transaction][#txn(TxnRequest)] without blocking. If the call fails, the future
+  /// completes exceptionally.
   public CompletableFuture<TxnResponse> txnAsync(TxnRequest request) {
     return routing.txn(request);
   }
@@ -409,7 +418,8 @@ public final class KvClient {
     return txn(batch.request());
   }
 
-  /// As [#txn(KvBatch)], without blocking. If the call fails, the future completes exceptionally.
+  /// [Executes a batch][#txn(KvBatch)] without blocking. If the call fails, the future completes
+  /// exceptionally.
   public CompletableFuture<TxnResponse> txnAsync(KvBatch batch) {
     return txnAsync(batch.request());
   }
@@ -424,8 +434,8 @@ public final class KvClient {
     return CallRouter.await(compactAsync(request));
   }
 
-  /// As [#compact(CompactionRequest)], without blocking. If the call fails, the future completes
-  /// exceptionally.
+  /// Discards the history before a revision, without blocking. If the call fails, the future
+  /// completes exceptionally.
   public CompletableFuture<CompactionResponse> compactAsync(CompactionRequest request) {
     refuseKey("compact");
     return calls.write(KVGrpc.getCompactMethod(), request);

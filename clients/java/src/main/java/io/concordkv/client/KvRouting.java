@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// Chooses the requests and the shard for the calls of [KvClient]. Both depend on whether the
 /// keyspace is sharded, which a client learns from its first response.
 ///
-/// @param key the application's idempotency key for writes; null: each write gets a generated one
+/// @param key the application's idempotency key for writes, or null if each write gets a generated
+///   one
 record KvRouting(CallRouter calls, @Nullable String key) {
   /// Nesting limit of messages in a response. It suffices for 256 nested transactions, the maximum
   /// of a server. The default is 100.
@@ -203,7 +204,8 @@ record KvRouting(CallRouter calls, @Nullable String key) {
                 || (operation.hasRequestTxn() && onlyReads(operation.getRequestTxn())));
   }
 
-  /// @param route returns the shard that has all keys of the request; null: any member serves it
+  /// @param route returns the shard that has all keys of the request, or null if any member serves
+  ///   it
   private <Q, A> CompletableFuture<A> send(
       MethodDescriptor<Q, A> method,
       Q request,

@@ -101,7 +101,7 @@ public final class LeaseClient {
 
   /// Grants a lease with the id `id`. Fails with [ClientException.Rejected] if it exists.
   ///
-  /// @param id 0: the cluster chooses one
+  /// @param id the ID of the new lease, or 0 to let the cluster choose one
   public LeaseGrantResponse grant(long ttlSeconds, long id) {
     return calls.awaitWrite(
         LeaseGrpc.getLeaseGrantMethod(),
@@ -170,7 +170,7 @@ public final class LeaseClient {
         && rejected.code() == Status.Code.NOT_FOUND;
   }
 
-  /// Returns the reason for a lease that was lost because no renewal was answered.
+  /// Returns the reason for a lease that was lost because no renewal got a response.
   ClientException overdue(Duration timeToLive) {
     return calls.overdue("LeaseKeepAlive", timeToLive, "the time to live of the lease is over");
   }
@@ -181,8 +181,8 @@ public final class LeaseClient {
     return CallRouter.await(keepAliveOnceAsync(id));
   }
 
-  /// As [#keepAliveOnce(long)], without blocking. If the call fails, the future completes
-  /// exceptionally.
+  /// [Renews a lease once][#keepAliveOnce(long)], without blocking. If the call fails, the future
+  /// completes exceptionally.
   public CompletableFuture<LeaseKeepAliveResponse> keepAliveOnceAsync(long id) {
     return requireLease(renew(id, false));
   }

@@ -77,12 +77,14 @@ public final class LocalCopy implements AutoCloseable {
     return Optional.ofNullable(pairs.get(key));
   }
 
-  /// As [#get(ByteString)], with strings encoded as UTF-8.
+  /// Returns a UTF-8 key from memory, or an empty result if the copy does not have it. The result
+  /// can lag behind the cluster.
   public Optional<KeyValue> get(String key) {
     return get(Utf8Text.encode(key));
   }
 
-  /// As [#get(String)], but returns only the value, as text.
+  /// Returns the value of a key from memory as text, or an empty result if the copy does not have
+  /// it.
   public Optional<String> getText(String key) {
     return get(key).map(pair -> pair.getValue().toStringUtf8());
   }

@@ -82,7 +82,7 @@ final class LoginToken {
     return asked.thenCompose(secret -> logIn(supplied.user(), secret));
   }
 
-  /// The password for which the login waits; null: it waits for none.
+  /// The password for which the login waits, or null if it waits for none.
   @Nullable CompletableFuture<String> pendingPassword() {
     var asked = password;
     return asked == null || asked.isDone() ? null : asked;

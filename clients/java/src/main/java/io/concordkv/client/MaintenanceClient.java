@@ -52,8 +52,8 @@ public final class MaintenanceClient {
     return CallRouter.await(statusAsync(endpoint));
   }
 
-  /// As [#status(Endpoint)], without blocking. If the call fails, the future completes
-  /// exceptionally.
+  /// Requests one member's [status][#status(Endpoint)] without blocking. If the call fails, the
+  /// future completes exceptionally.
   public CompletableFuture<StatusResponse> statusAsync(Endpoint endpoint) {
     return calls.readAt(
         endpoint, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
@@ -75,7 +75,8 @@ public final class MaintenanceClient {
 
   /// Lets the member at `endpoint` save its state in a new directory on its disk.
   ///
-  /// @param base name of an earlier snapshot there, to share its files; empty: none
+  /// @param base the name of an earlier snapshot there whose files this one shares, or an empty
+  ///   string to share none
   public SaveSnapshotResponse saveSnapshot(Endpoint endpoint, String name, String base) {
     var request = SaveSnapshotRequest.newBuilder().setName(name).setBase(base).build();
     return CallRouter.await(calls.writeAt(endpoint, SnapshotsGrpc.getSaveMethod(), request));
@@ -130,7 +131,8 @@ public final class MaintenanceClient {
     return snapshot(endpoint, Set.of());
   }
 
-  /// As [#snapshot(Endpoint)], with weaker guarantees.
+  /// Starts to read a [snapshot][#snapshot(Endpoint)] of the member at `endpoint`. Each option
+  /// waives one of its guarantees.
   public SnapshotStream snapshot(Endpoint endpoint, Set<SnapshotOption> options)
       throws InterruptedException {
     return SnapshotStream.open(calls.member(endpoint), calls.login(), options);

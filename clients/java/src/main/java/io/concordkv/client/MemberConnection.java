@@ -117,7 +117,7 @@ final class MemberConnection {
     record Unreachable(Status status) implements Health {}
   }
 
-  /// @param tls null: a plain connection
+  /// @param tls the TLS context, or null for a plain connection
   MemberConnection(
       Endpoint endpoint,
       Function<StreamSlots, ManagedChannel> channels,
@@ -231,13 +231,13 @@ final class MemberConnection {
   /// Creates a call, and opens a connection if there is none.
   ///
   /// @param needsLeader whether the member must refuse the call while it knows no leader
-  /// @param token identifies the user; empty: none
+  /// @param token identifies the user, or is empty for a call without one
   <Q, A> ClientCall<Q, A> call(
       MethodDescriptor<Q, A> method, CallOptions options, boolean needsLeader, String token) {
     return call(method, options, needsLeader, token, NO_HEADERS);
   }
 
-  /// As [#call], with further headers.
+  /// Creates a call with further headers, and opens a connection if there is none.
   <Q, A> ClientCall<Q, A> call(
       MethodDescriptor<Q, A> method,
       CallOptions options,

@@ -98,8 +98,8 @@ public final class PlacementClient {
     split(SplitShardRequest.newBuilder().setShard(shard).setCancel(true));
   }
 
-  /// Waits while a shard is being split. Returns whether it is gone; false: the split was
-  /// cancelled.
+  /// Waits while a shard is being split. Returns true if the shard is gone, and false if the split
+  /// was cancelled.
   public boolean awaitSplit(long shard) {
     while (true) {
       var state = shards().stream().filter(each -> each.getId() == shard).findFirst();

@@ -245,7 +245,7 @@ final class ShardDiscovery {
     return !hintless.contains(shard.getId());
   }
 
-  /// The last leader that a response of a shard has named; 0: none.
+  /// The last leader that a response of a shard has named, or 0 if none has.
   long hint(Shard shard) {
     return hints.getOrDefault(shard.getId(), 0L);
   }
@@ -309,13 +309,13 @@ final class ShardDiscovery {
     }
   }
 
-  /// The id of the member behind an endpoint; 0: unknown.
+  /// The id of the member behind an endpoint, or 0 if it is unknown.
   long id(MemberConnection member) {
     return ids.getOrDefault(member.endpoint(), 0L);
   }
 
-  /// The way to the shard that has all keys from `key` to before `end`; null: any member serves the
-  /// call, because the shards are unknown or there are several.
+  /// The route to the shard that has all keys from `key` to before `end`. It is null if the shards
+  /// are unknown or there are several; any member then serves the call.
   @Nullable ShardRoute route(ByteString key, ByteString end) {
     var now = now();
     if (now == null) {
@@ -325,7 +325,8 @@ final class ShardDiscovery {
     return shards.size() == 1 ? route(now, shards.getFirst()) : null;
   }
 
-  /// As [#route(ByteString, ByteString)], for all keys of a transaction.
+  /// The route to the shard that has all keys of a transaction, or null if any member serves the
+  /// call.
   @Nullable ShardRoute route(TxnRequest request) {
     var now = now();
     if (now == null) {
@@ -415,7 +416,7 @@ final class ShardDiscovery {
 
   /// Reads the shards again, because a route may be wrong.
   ///
-  /// @return false: they were read a short time ago
+  /// @return false if they were read a short time ago, and are not read again
   boolean renew() {
     synchronized (this) {
       long pauseMillis = RetryBackoff.doubled(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS, unchanged);

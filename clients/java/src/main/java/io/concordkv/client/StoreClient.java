@@ -36,7 +36,7 @@ final class StoreClient implements RawStoreCalls {
 
   private final CallRouter calls;
 
-  /// The application's idempotency key for commits; null: none.
+  /// The application's idempotency key for commits, or null if it has chosen none.
   private final @Nullable String key;
 
   StoreClient(CallRouter calls) {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// its timeout, so that the work of the block is not lost.
 ///
 /// @param timeout the time from the start of the transaction to the deadline of `calls`, if any
-/// @param block null: the transaction has no chosen idempotency key
+/// @param block null if the transaction has no chosen idempotency key
 record TransactionRequests(
     CallRouter calls, StoreClient store, Duration timeout, @Nullable KeyedBlock block)
     implements TransactionRoute {

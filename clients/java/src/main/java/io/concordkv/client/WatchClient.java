@@ -81,7 +81,8 @@ public final class WatchClient {
     return copy(PrefixRange.of(prefix), LocalCopy.MAX_BYTES);
   }
 
-  /// As [#copy(String)], for any range and with another limit.
+  /// Loads all pairs of a range, and keeps this [copy][#copy(String)] up to date until it is
+  /// closed. `maxBytes` limits its size.
   public LocalCopy copy(PrefixRange range, long maxBytes) {
     return LocalCopy.open(calls, range, maxBytes);
   }
@@ -132,7 +133,7 @@ public final class WatchClient {
     return open(WatchCreateRequest.newBuilder().setKey(key).setStartRevision(revision).build());
   }
 
-  /// As [#key(ByteString, long)], with strings encoded as UTF-8.
+  /// [Watches one key][#key(ByteString, long)] from `revision` on. The key is encoded as UTF-8.
   public Watcher key(String key, long revision) {
     return key(Utf8Text.encode(key), revision);
   }
@@ -144,14 +145,15 @@ public final class WatchClient {
     return open(request.build(), List.of(), WITHOUT_LIMIT);
   }
 
-  /// As [#key(String)], for all keys that begin with `prefix`.
+  /// Watches all changes after this call of the keys that begin with `prefix`. It waits without a
+  /// limit until a member serves the watch.
   public Watcher prefix(String prefix) {
     return open(create(PrefixRange.of(prefix), 0).build(), List.of(), WITHOUT_LIMIT);
   }
 
   /// Watches all keys that begin with `prefix`.
   ///
-  /// @param revision first revision to return; 0: only new changes
+  /// @param revision the first revision to return, or 0 for only new changes
   public Watcher prefix(String prefix, long revision) {
     return open(create(PrefixRange.of(prefix), revision).build());
   }

@@ -33,7 +33,8 @@ final class WatchProgress {
   private Mode mode;
   private boolean mayLocate;
 
-  /// @param start the position in each shard of a sharded keyspace; empty: `request` has the start
+  /// @param start the position in each shard of a sharded keyspace, or an empty list if `request`
+  ///   has the start
   WatchProgress(WatchCreateRequest request, List<WatchPosition> start) {
     this.request = request;
     this.position =
@@ -56,7 +57,8 @@ final class WatchProgress {
     return position.known() && cursor.positions().size() == 1;
   }
 
-  /// The first revision that is not completely delivered; 0: there is none for the whole range.
+  /// The first revision that is not completely delivered, or 0 if the whole range has no single
+  /// one.
   private long revision() {
     if (isLocated()) {
       return cursor.positions().get(0).getRevision() + 1;

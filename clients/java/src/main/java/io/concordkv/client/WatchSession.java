@@ -62,7 +62,7 @@ final class WatchSession {
   /// Members with a role that excludes watches, such as learners.
   private final Set<MemberConnection> wrong = new HashSet<>();
 
-  /// Identifies the user of the present connection; empty: none.
+  /// Identifies the user of the current connection. It is empty without a user.
   private String token = "";
 
   /// Number of connections in succession that ended because of their token.

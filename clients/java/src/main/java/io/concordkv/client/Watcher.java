@@ -46,7 +46,8 @@ public final class Watcher implements AutoCloseable {
   private final WatchSession session;
   private final WatchHistory history = new WatchHistory();
 
-  /// @param start the position in each shard of a sharded keyspace; empty: `request` has the start
+  /// @param start the position in each shard of a sharded keyspace, or an empty list if `request`
+  ///   has the start
   /// @param reached a point that the keyspace must have reached, or null
   Watcher(
       CallRouter calls,
@@ -92,7 +93,7 @@ public final class Watcher implements AutoCloseable {
     }
   }
 
-  /// As [#next], but returns null after `timeout`.
+  /// Returns the [next message][#next], or null if none arrives within `timeout`.
   public @Nullable WatchResponse poll(Duration timeout) throws InterruptedException {
     try {
       session.resume();
@@ -152,7 +153,7 @@ public final class Watcher implements AutoCloseable {
     return Optional.ofNullable(session.interruption);
   }
 
-  /// The reason why new changes may not arrive; null: a member with a leader serves the watch.
+  /// The reason why new changes may not arrive, or null if a member with a leader serves the watch.
   @Nullable ClientException withoutLeader() {
     return session.withoutLeader;
   }

@@ -22,6 +22,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Inherited
 @ExtendWith(ConcordExtension.class)
 public @interface ConcordTest {
-  /// The number of shards of a sharded keyspace; 0: an etcd keyspace.
+  /// The number of shards of a sharded keyspace, or 0 for an etcd keyspace.
   int shards() default 0;
 }

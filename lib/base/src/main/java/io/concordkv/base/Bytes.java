@@ -77,7 +77,7 @@ public final class Bytes implements Comparable<Bytes> {
     return from == to ? EMPTY : new Bytes(array, offset + from, to - from);
   }
 
-  /// As [#slice(int, int)], up to the end.
+  /// The bytes from `from` (inclusive) to the end. They share memory with this object.
   public Bytes slice(int from) {
     return slice(from, length);
   }

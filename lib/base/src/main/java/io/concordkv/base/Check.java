@@ -12,8 +12,8 @@ public final class Check {
     }
   }
 
-  /// Like [#that(boolean, String)]. `invariant` is a [String#format] pattern for `first` and
-  /// `second`.
+  /// Throws an [InvariantError] unless `holds`. `invariant` is a [String#format] pattern for
+  /// `first` and `second`.
   public static void that(boolean holds, String invariant, long first, long second) {
     if (!holds) {
       throw new InvariantError(invariant.formatted(first, second));

@@ -109,7 +109,7 @@ public final class ConcordDb implements AutoCloseable {
     locks = new TransactionLocks(env.loop(), store, calls, latest, TransactionRunner::check);
   }
 
-  /// As [#open(Path, Options)] with [Options#DEFAULT].
+  /// [Opens or creates][#open(Path, Options)] the store in `directory`, with [Options#DEFAULT].
   public static ConcordDb open(Path directory) {
     return open(directory, Options.DEFAULT);
   }
@@ -138,7 +138,8 @@ public final class ConcordDb implements AutoCloseable {
             StoppedException::closed));
   }
 
-  /// As [#openReadOnly(Path, Options)] with [Options#DEFAULT].
+  /// Opens a closed store or a checkpoint [for reading][#openReadOnly(Path, Options)], with
+  /// [Options#DEFAULT].
   public static ConcordDb openReadOnly(Path directory) {
     return openReadOnly(directory, Options.DEFAULT);
   }
@@ -336,9 +337,9 @@ public final class ConcordDb implements AutoCloseable {
     });
   }
 
-  /// As [#compact()], but returns when the work is done, earlier writes are in the engine and the
-  /// log is trimmed. Throws a [CorruptionError] for damage, which stays as it is. Waits for a
-  /// checkpoint, backup or migration in progress.
+  /// Frees the space of overwritten and deleted data. Returns when the work is done, earlier writes
+  /// are in the engine and the log is trimmed. Throws a [CorruptionError] for damage, which stays
+  /// as it is. Waits for a checkpoint, backup or migration in progress.
   ///
   /// @param progress receives the estimated bytes left to process, in this thread; an exception
   ///   from it is thrown after the work is done
@@ -387,10 +388,11 @@ public final class ConcordDb implements AutoCloseable {
     return backup(locate(target), null, progress);
   }
 
-  /// As [#backup(Path, Consumer)], but copies only what the earlier backup `base` lacks. `base`
-  /// must be a backup of this store in the same parent directory, and restoring needs it. With the
-  /// engine `lsm`, the new files are copied. With other engines it is the log since `base` if it is
-  /// archived ([BackupOptions#archive()]), and the changed files if not.
+  /// Makes an incremental [backup][#backup(Path, Consumer)], which has only what the earlier backup
+  /// `base` lacks. `base` must be a backup of this store in the same parent directory, and
+  /// restoring needs it. With the engine `lsm`, the new files are copied. With other engines it is
+  /// the log since `base` if it is archived ([BackupOptions#archive()]), and the changed files if
+  /// not.
   public BackupInfo backup(Path target, Path base, Consumer<BackupProgress> progress) {
     var at = locate(target);
     return backup(at, at.sibling(base), progress);

@@ -20,8 +20,9 @@ public sealed interface Durability {
   /// write survives the end of the process and a power failure.
   record EveryWrite() implements Durability {}
 
-  /// As [EveryWrite], but writes that arrive during a sync share the next one. The guarantee is the
-  /// same. The speed is the same with one thread, and a multiple of it with many.
+  /// Group commit: a write is acknowledged after a sync, which it shares with the writes that
+  /// arrived during the previous one. The guarantee is that of [EveryWrite]. The speed is the same
+  /// with one thread, and a multiple of it with many.
   record Grouped() implements Durability {}
 
   /// A write is acknowledged and visible when it is in the memory of the engine. The log is written

@@ -52,7 +52,7 @@ public final class HostedStore {
     return db;
   }
 
-  /// As [ConcordDb#backup(Path, Path, Consumer)].
+  /// Backs up the store under `name`, among the files of the environment.
   ///
   /// @param base the name of an earlier backup; null for a full one
   public BackupInfo backup(String name, @Nullable String base) {

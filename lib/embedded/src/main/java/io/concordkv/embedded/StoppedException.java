@@ -63,7 +63,8 @@ public final class StoppedException extends RuntimeException {
         getCause());
   }
 
-  /// The name of the plugin in which `cause` was thrown, as a prefix. Empty: none.
+  /// The name of the plugin in which `cause` was thrown, as a prefix, or an empty string if there
+  /// is none.
   private static String pluginOf(Throwable cause) {
     for (var frame : cause.getStackTrace()) {
       var loader = frame.getClassLoaderName();

@@ -82,7 +82,7 @@ public final class Transaction implements AutoCloseable {
     return read(key, false);
   }
 
-  /// As [#get], for a key with a new value that depends on the old one: no other transaction writes
+  /// Returns the value of a key whose new value depends on the old one: no other transaction writes
   /// it until this one ends. A pessimistic transaction locks the key. The commit of an optimistic
   /// one conflicts if the key was written meanwhile, unless it writes nothing. Throws an
   /// [IllegalStateException] in an optimistic transaction with [Isolation#READ_COMMITTED], which
@@ -160,7 +160,7 @@ public final class Transaction implements AutoCloseable {
     return scan(range, order, false);
   }
 
-  /// As [#scan], for a range that the transaction will write to. It protects every key that can be
+  /// [Scans][#scan] a range that the transaction will write to. It protects every key that can be
   /// in the range as [#getForUpdate] protects a key.
   public Cursor scanForUpdate(KeyRange range, Order order) {
     return scan(range, order, true);
@@ -205,7 +205,8 @@ public final class Transaction implements AutoCloseable {
     return writes.hasPuts(KeyRange.prefix(prefix));
   }
 
-  /// As [ConcurrencyControl#peek()].
+  /// Returns the view that a read would see, without locking or tracking. The caller must release
+  /// it.
   SharedView peek() {
     check();
     return control.peek();

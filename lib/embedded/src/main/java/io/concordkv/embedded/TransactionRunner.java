@@ -97,7 +97,8 @@ final class TransactionRunner {
     open.decrementAndGet();
   }
 
-  /// As [ConcordDb#transact(Isolation, Function)].
+  /// Runs `work` in a transaction and commits it. After a conflict it runs again, as
+  /// [ConcordDb#transact(Isolation, Function)] describes.
   <T extends @Nullable Object> T transact(Isolation isolation, Function<Transaction, T> work) {
     requireNonNull(isolation, "isolation");
     requireNonNull(work, "work");

@@ -63,7 +63,11 @@ public record Verification(String engine, long mark, long commits, Findings find
 
   private static final class Log implements OfflineStore.LogVisitor {
     private final Findings findings;
+
+    /// The highest commit so far, in the engine or in the log.
     private long last;
+
+    /// The number of commits that only the log has.
     private long commits;
 
     Log(long mark, Findings findings) {

@@ -28,7 +28,8 @@ public final class Elections {
     return tryCampaign(name, value, timeToLive, LeasedCandidacy.UNLIMITED).orElseThrow();
   }
 
-  /// As [#campaign], but returns an empty result if this candidate has not won within `patience`.
+  /// Waits until this candidate is the [leader][#campaign], or returns an empty result if it has
+  /// not won within `patience`.
   public Optional<Leadership> tryCampaign(
       String name, ByteString value, Duration timeToLive, Duration patience)
       throws InterruptedException {

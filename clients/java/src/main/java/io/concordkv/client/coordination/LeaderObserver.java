@@ -44,7 +44,8 @@ public final class LeaderObserver implements AutoCloseable {
     }
   }
 
-  /// As [#next], but returns null after `timeout`. A read of the leader has the call timeout.
+  /// Waits for the next leader or value, and returns null after `timeout`. A read of the leader has
+  /// the call timeout.
   public @Nullable LeaderResponse poll(Duration timeout) throws InterruptedException {
     long endNanos = System.nanoTime() + timeout.toNanos();
     while (values.isEmpty()) {

@@ -17,7 +17,7 @@ final class LeasedCandidacy {
 
   /// Waits until a new candidate is the owner.
   ///
-  /// @param patience zero: the candidate enters only an empty queue
+  /// @param patience the longest wait. With zero, the candidate enters only an empty queue
   /// @return empty if it is not the owner after `patience`
   static Optional<KeyOwnership> win(
       ConcordClient client, String name, ByteString value, Duration timeToLive, Duration patience)

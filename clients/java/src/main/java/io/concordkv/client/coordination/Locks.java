@@ -22,8 +22,8 @@ public final class Locks {
     return tryAcquire(name, timeToLive, LeasedCandidacy.UNLIMITED).orElseThrow();
   }
 
-  /// As [#acquire], but returns an empty result if the lock is not free within `patience`. With
-  /// zero patience, it writes nothing unless the lock is free.
+  /// [Acquires the lock][#acquire], or returns an empty result if it is not free within `patience`.
+  /// With zero patience, it writes nothing unless the lock is free.
   public Optional<HeldLock> tryAcquire(String name, Duration timeToLive, Duration patience)
       throws InterruptedException {
     return LeasedCandidacy.win(client, name, ByteString.EMPTY, timeToLive, patience)

@@ -60,7 +60,8 @@ public final class IndexClient {
     return awaitReady(status -> {});
   }
 
-  /// As [#create], without the wait.
+  /// [Declares the index][#create] over the keys with `prefix`, and returns without waiting until
+  /// it is ready.
   public void declare(ByteString prefix, List<IndexField> fields) {
     var index = IndexDeclaration.newBuilder().setName(name).setPrefix(prefix).addAllFields(fields);
     calls.call(

@@ -50,7 +50,7 @@ public record IndexSearch(SearchRequest request) {
     return with(next -> next.addOrderBuilder().setField(field));
   }
 
-  /// As [#orderBy], with the largest value first.
+  /// Adds a descending order: a field, `$key` or `$score`.
   public IndexSearch orderByDescending(String field) {
     return with(next -> next.addOrderBuilder().setField(field).setDescending(true));
   }

@@ -35,7 +35,7 @@ public final class BackupClient {
         BackupsGrpc.getStatusMethod(), BackupStatusRequest.getDefaultInstance(), true);
   }
 
-  /// Creates or changes a schedule. Older releases cannot open the data of the cluster afterwards.
+  /// Creates or changes a schedule.
   public void schedule(ScheduleBackupRequest request) {
     calls.call(BackupsGrpc.getScheduleMethod(), request, true);
   }

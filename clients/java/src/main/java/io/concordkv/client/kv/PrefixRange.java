@@ -22,7 +22,8 @@ public record PrefixRange(ByteString key, ByteString end) {
     return new PrefixRange(prefix.isEmpty() ? ZERO : prefix, ZERO);
   }
 
-  /// As [#of(ByteString)], with strings encoded as UTF-8.
+  /// Returns the range of keys that begin with the UTF-8 bytes of `prefix`. An empty prefix selects
+  /// all keys.
   public static PrefixRange of(String prefix) {
     return of(Utf8Text.encode(prefix));
   }

@@ -50,7 +50,7 @@ public final class SeriesClient {
 
   /// Creates a keyspace for series, with one shard.
   ///
-  /// @param retention the age at which points are deleted; zero: never
+  /// @param retention the age at which points are deleted, or zero to keep them forever
   public SeriesKeyspace create(String keyspace, Duration retention) {
     return create(
         CreateSeriesRequest.newBuilder()
@@ -59,7 +59,7 @@ public final class SeriesClient {
             .build());
   }
 
-  /// As [#create(String, Duration)], with all settings of the request.
+  /// Creates a keyspace for series, with all settings of the request.
   public SeriesKeyspace create(CreateSeriesRequest request) {
     return calls.call(SeriesGrpc.getCreateMethod(), request, false);
   }
@@ -161,7 +161,7 @@ public final class SeriesClient {
 
   /// Returns the names and labels of series.
   ///
-  /// @param selector empty: all
+  /// @param selector selects the series. An empty one selects all
   public List<SeriesPoints> list(String selector, LabelMatcher... matchers) {
     var all = new ArrayList<SeriesPoints>();
     var next =

@@ -35,7 +35,8 @@ public final class StandbyClient {
 
   /// Makes this cluster the standby of `peer`, a name in `--peer-cluster`.
   ///
-  /// @param fenceAfter the primary stops after this time without its standby; zero: never
+  /// @param fenceAfter the time without its standby after which the primary stops, or zero if it
+  ///   never stops
   /// @param discard whether the data of this cluster may be deleted
   public PairStatus follow(String peer, Duration fenceAfter, boolean discard) {
     return follow(
@@ -46,7 +47,7 @@ public final class StandbyClient {
             .build());
   }
 
-  /// As [#follow(String, Duration, boolean)], with all options.
+  /// Makes this cluster the standby of a peer, with all options of the request.
   public PairStatus follow(FollowRequest request) {
     return calls.call(StandbyGrpc.getFollowMethod(), request, false);
   }
@@ -68,7 +69,7 @@ public final class StandbyClient {
     return detach(false);
   }
 
-  /// As [#detach()].
+  /// Ends replication between this primary and its standby.
   ///
   /// @param standbyIsStopped lets a primary with a fence detach without a response from its
   ///   standby. Never fail over to that standby afterwards: both clusters would serve
@@ -76,7 +77,7 @@ public final class StandbyClient {
     return detach(DetachRequest.newBuilder().setStandbyIsStopped(standbyIsStopped).build());
   }
 
-  /// As [#detach()], with all options.
+  /// [Ends replication][#detach()] between primary and standby, with all options of the request.
   public PairStatus detach(DetachRequest request) {
     return calls.call(StandbyGrpc.getDetachMethod(), request, false);
   }

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 public interface Transaction {
   /// Returns the part of this transaction in another keyspace. All parts commit together.
   ///
-  /// @param keyspace its name; empty: the keyspace of the client
+  /// @param keyspace its name, or an empty string for the keyspace of the client
   Transaction in(String keyspace);
 
   /// Makes the transaction conditional on a lock or a leadership in this keyspace. It protects the
@@ -39,14 +39,15 @@ public interface Transaction {
   /// @throws LockLostException if the holder has lost it
   void guard(Guarded holder);
 
-  /// As [#get(ByteString)], and locks the key until the transaction ends. Other transactions that
-  /// lock the key wait, which saves retries. It needs the setting `transactions`.
+  /// Returns the value of a key, and locks the key until the transaction ends. Other transactions
+  /// that lock the key wait, which saves retries. It needs the setting `transactions`.
   ///
   /// @throws io.concordkv.client.ClientException.Rejected with the code `ABORTED` if another
   ///   transaction has the lock for more than 1 s
   Optional<ByteString> getForUpdate(ByteString key);
 
-  /// As [#getForUpdate(ByteString)], for text.
+  /// Returns the value of a key as text, and [locks the key][#getForUpdate(ByteString)] until the
+  /// transaction ends.
   default Optional<String> getForUpdate(String key) {
     return getForUpdate(Utf8Text.encode(key)).map(ByteString::toStringUtf8);
   }
@@ -63,19 +64,19 @@ public interface Transaction {
   /// request reads the keys that the block has neither read nor written.
   Map<ByteString, KeyValue> getAll(Collection<ByteString> keys);
 
-  /// As [#getAll], with the keys and values as text.
+  /// Returns the values of [several keys][#getAll] as text. Missing keys are omitted.
   default Map<String, String> getTexts(Collection<String> keys) {
     return Utf8Text.decode(getAll(keys.stream().map(Utf8Text::encode).toList()).values());
   }
 
-  /// Returns the revision of the last change of a key before this transaction; 0: the key does not
-  /// exist.
+  /// Returns the revision of the last change of a key before this transaction, or 0 if the key does
+  /// not exist.
   long modRevision(ByteString key);
 
   /// Reads several keys in few requests. Later calls of [#get] return them without a request.
   void fetch(Collection<ByteString> keys);
 
-  /// As [#fetch(Collection)], with strings encoded as UTF-8.
+  /// Reads several UTF-8 keys in few requests. Later calls of [#get] return them without a request.
   default void fetch(String... keys) {
     fetch(Stream.of(keys).map(Utf8Text::encode).toList());
   }
@@ -87,13 +88,13 @@ public interface Transaction {
   /// @param end a zero byte: the range has no end
   List<KeyValue> scan(ByteString key, ByteString end);
 
-  /// As [#scan], for all keys that begin with `prefix`.
+  /// [Scans][#scan] all keys that begin with `prefix`, and returns their pairs in order.
   default List<KeyValue> scanPrefix(String prefix) {
     var range = PrefixRange.of(prefix);
     return scan(range.key(), range.end());
   }
 
-  /// As [#scanPrefix], with the keys and values as text.
+  /// [Scans][#scan] all keys that begin with `prefix`, and returns them with their values as text.
   default Map<String, String> scanTexts(String prefix) {
     return Utf8Text.decode(scanPrefix(prefix));
   }
@@ -107,12 +108,13 @@ public interface Transaction {
     put(key, value, 0);
   }
 
-  /// As [#put(ByteString, ByteString)], with a lease.
+  /// Buffers a write with a lease until the commit. It replaces an earlier write of the key in this
+  /// transaction.
   ///
   /// @param lease the ID of the lease whose end deletes the key, or 0 for none
   void put(ByteString key, ByteString value, long lease);
 
-  /// As [#put(ByteString, ByteString)], with strings encoded as UTF-8.
+  /// Buffers a write without a lease until the commit. The strings are encoded as UTF-8.
   default void put(String key, String value) {
     put(Utf8Text.encode(key), Utf8Text.encode(value));
   }
@@ -120,7 +122,7 @@ public interface Transaction {
   /// Buffers a deletion until the commit. A missing key is not an error.
   void delete(ByteString key);
 
-  /// As [#delete(ByteString)], with strings encoded as UTF-8.
+  /// Buffers the deletion of a UTF-8 key until the commit. A missing key is not an error.
   default void delete(String key) {
     delete(Utf8Text.encode(key));
   }
@@ -144,12 +146,12 @@ public interface Transaction {
     add(key, delta, AddOptions.DEFAULT);
   }
 
-  /// As [#add(ByteString, long, AddOptions)], with the key encoded as UTF-8.
+  /// [Adds][#add(ByteString, long, AddOptions)] `delta` to the integer in a UTF-8 key.
   default void add(String key, long delta, AddOptions options) {
     add(Utf8Text.encode(key), delta, options);
   }
 
-  /// As [#add(ByteString, long)], with the key encoded as UTF-8.
+  /// Adds `delta` to the integer in a UTF-8 key, without bounds and expiry.
   default void add(String key, long delta) {
     add(key, delta, AddOptions.DEFAULT);
   }
@@ -172,7 +174,7 @@ public interface Transaction {
   ///   more than 1,024 bytes
   void setResult(ByteString result);
 
-  /// As [#setResult(ByteString)], with the text encoded as UTF-8.
+  /// Attaches a text to the commit as its [result][#setResult(ByteString)], encoded as UTF-8.
   default void setResult(String result) {
     setResult(Utf8Text.encode(result));
   }

@@ -38,7 +38,7 @@ import org.springframework.core.env.Environment;
 @ConditionalOnBooleanProperty("concord.cache.enabled")
 @EnableConfigurationProperties(ConcordCacheAutoConfiguration.CacheProperties.class)
 public final class ConcordCacheAutoConfiguration {
-  /// @param ttl the life of an entry; 0: no end
+  /// @param ttl the life of an entry, or 0 if entries never expire
   /// @param ttls the same for single caches
   /// @param trustedPackages the packages of values, beside that of the application
   @ConfigurationProperties("concord.cache")

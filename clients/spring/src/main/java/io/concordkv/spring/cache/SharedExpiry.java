@@ -19,7 +19,7 @@ final class SharedExpiry {
 
   private record Window(long lease, long endNanos) {}
 
-  /// @param timeToLive zero: entries never expire
+  /// @param timeToLive the life of an entry, or zero if entries never expire
   SharedExpiry(ConcordClient client, Duration timeToLive) {
     this.client = client;
     this.ttlSeconds = timeToLive.plusSeconds(1).minusNanos(1).toSeconds();

@@ -22,7 +22,8 @@ final class StateReader {
 
   private final PermittedClasses classes;
 
-  /// The objects with fields around the present one. A record is null: it does not exist yet.
+  /// The objects with fields around the current one. The element for a record is null, because the
+  /// record does not exist yet.
   private final List<@Nullable Object> enclosing = new ArrayList<>();
 
   StateReader(PermittedClasses classes) {

@@ -62,7 +62,8 @@ public final class ConcordLeaders implements SmartLifecycle {
         .map(GrantedLeadership::guard);
   }
 
-  /// As [#guard(String)], for the leadership context of an event or of `onGranted`.
+  /// Returns a [condition for a batch][#guard(String)], from the leadership context of an event or
+  /// of `onGranted`.
   public static Compare guard(Context context) {
     if (context instanceof GrantedLeadership term) {
       return term.guard();

@@ -71,7 +71,8 @@ final class MemoryAccounts {
     }
   }
 
-  /// Null: the reservation is closed, or its call is cancelled already.
+  /// Removes and returns the action that cancels the call of a reservation. Returns null if the
+  /// reservation is closed, or its call is cancelled already.
   synchronized @Nullable Consumer<ConcordException> takeCancellation(
       MemoryReservation reservation) {
     return cancellable.remove(reservation);

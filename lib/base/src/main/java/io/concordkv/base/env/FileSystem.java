@@ -76,8 +76,8 @@ public interface FileSystem {
   /// it.
   AutoCloseable lock(String path);
 
-  /// Like [#lock(String)], but several owners can lock the file for reading at the same time. The
-  /// file must exist and need not be writable.
+  /// Takes a shared [lock][#lock(String)] on a file, which several readers can hold at the same
+  /// time. The file must exist and need not be writable.
   default AutoCloseable lockForReading(String path) {
     return lock(path);
   }

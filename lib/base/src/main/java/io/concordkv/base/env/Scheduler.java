@@ -8,7 +8,7 @@ public interface Scheduler {
   /// Runs `task` on the loop after all earlier tasks. Any thread may call it.
   void post(Runnable task);
 
-  /// Like [#post], for a thread that would only wait for the result. If the loop is idle, this
+  /// Posts `task` from a thread that would only wait for the result. If the loop is idle, this
   /// thread runs its tasks until `done` or until none are left, which avoids thread switches. It
   /// may return before `task` is done.
   default void postAndHelp(Runnable task, BooleanSupplier done) {
@@ -18,8 +18,9 @@ public interface Scheduler {
   /// Runs `task` on the loop after `delay`. Called on the loop.
   Timer after(Duration delay, Runnable task);
 
-  /// Like [#after], for a task that responds to a caller or releases a resource. If the scheduler's
-  /// owner, such as a replica, ends first, the task runs at once instead of being canceled.
+  /// Runs a task that responds to a caller or releases a resource on the loop, after `delay`. If
+  /// the scheduler's owner, such as a replica, ends first, the task runs at once instead of being
+  /// canceled.
   default Timer afterOrAtEnd(Duration delay, Runnable task) {
     return after(delay, task);
   }

@@ -12,9 +12,9 @@ public interface Workers {
   /// Work of one lane starts in the order of the calls. Work of [Lane#LOG] also ends in that order.
   <T> void run(Lane lane, Supplier<T> work, Scheduler home, Consumer<T> then);
 
-  /// Like [#run], for long work in short steps. `step` runs repeatedly until it returns a result.
-  /// Between two steps other work can run, and a stop or crash can happen. Steps need no round trip
-  /// through the loop, which would often cost more than the step.
+  /// [Runs][#run] long work on a worker in short steps. `step` runs repeatedly until it returns a
+  /// result. Between two steps other work can run, and a stop or crash can happen. Steps need no
+  /// round trip through the loop, which would often cost more than the step.
   default <T> void runSteps(
       Lane lane, Supplier<Optional<T>> step, Scheduler home, Consumer<T> then) {
     run(

@@ -15,7 +15,7 @@ public enum Measure {
   RANGE,
   /// An applied change; its nanoseconds. The label is its kind.
   APPLIED,
-  /// As [#APPLIED], for a change that the state refused.
+  /// A change that the state refused; its nanoseconds. The label is its kind.
   REJECTED,
   /// A granted lease; its seconds to live.
   LEASE_GRANTED,

@@ -59,6 +59,9 @@ final class EventLoop implements Scheduler {
 
   private static final class Node {
     private final Runnable task;
+
+    /// The next older task while the node is posted, and the next newer one once the loop has taken
+    /// it.
     private @Nullable Node next;
 
     private Node(Runnable task) {
@@ -95,7 +98,7 @@ final class EventLoop implements Scheduler {
     }
   }
 
-  /// Like [#stop()], without waiting.
+  /// Lets the current task finish and starts no other one. It does not wait for that task.
   void halt() {
     stopped = true;
     LockSupport.unpark(thread);

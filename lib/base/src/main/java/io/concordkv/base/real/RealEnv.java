@@ -66,12 +66,12 @@ public final class RealEnv implements Env, AutoCloseable {
     return RealFileSystem.layered(directory, false);
   }
 
-  /// Like [#filesIn], with encrypted files as they are on disk.
+  /// The files below `directory` as they are on disk, without decryption.
   public static FileSystem rawFilesIn(Path directory) {
     return RealFileSystem.raw(directory);
   }
 
-  /// Like [#open], on an existing loop that outlives the environment.
+  /// Creates an environment on an existing loop that outlives it.
   public static RealEnv on(Scheduler loop, Path directory, String name, Consumer<Throwable> fatal) {
     return new RealEnv(directory, name, fatal, loop);
   }

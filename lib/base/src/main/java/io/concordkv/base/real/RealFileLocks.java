@@ -68,6 +68,8 @@ final class RealFileLocks {
     private final String id;
     private final AsynchronousFileChannel channel;
     private final boolean shared;
+
+    /// The number of open locks on the file. Only a shared lock has more than one.
     private int owners;
 
     private Held(String id, AsynchronousFileChannel channel, boolean shared) {
@@ -163,7 +165,7 @@ final class RealFileLocks {
     return stillHas(file, id) ? Outcome.DONE : Outcome.RENAMED;
   }
 
-  /// Whether the file is locked by code that does not use the list, such as an older version.
+  /// Whether the file is locked by code of this JVM that does not use the list.
   private static boolean isLockedByOtherCode(String id) throws IOException {
     var kept = KEPT_OPEN.get(id);
     if (kept == null) {

@@ -25,6 +25,8 @@ final class TimerHeap {
     private final long deadlineNanos;
     private final long sequence;
     private final Runnable task;
+
+    /// The index in the heap, or -1 once the timer is removed.
     private int place;
 
     private LoopTimer(TimerHeap owner, long deadlineNanos, long sequence, Runnable task) {

@@ -40,7 +40,7 @@ public final class Periods {
     }
   }
 
-  /// As [#parse], for timers: the nanoseconds fit into a `long`, which holds 292 years.
+  /// Parses the period of a timer. Its nanoseconds must fit into a `long`, which holds 292 years.
   public static Duration parseTimer(String typed) {
     var period = parse(typed);
     if (period.compareTo(Duration.ofNanos(Long.MAX_VALUE)) > 0) {

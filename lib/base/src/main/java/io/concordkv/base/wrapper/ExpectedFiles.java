@@ -49,7 +49,7 @@ public final class ExpectedFiles implements FileSystem {
     volatile @Nullable StoredFile writer;
   }
 
-  /// @param missing false: another file has its name
+  /// @param missing true if no file has its name, and false if another file has it
   public record Loss(String path, boolean missing) {
     /// What happened to the file, for messages.
     public String how() {
@@ -85,8 +85,8 @@ public final class ExpectedFiles implements FileSystem {
         .findFirst();
   }
 
-  /// As [#findAnyLoss], for the identity of the locked and written files with this prefix. It costs
-  /// one system call for each.
+  /// Checks the identity of the locked and written files with this prefix. It costs one system call
+  /// for each.
   public Optional<Loss> findLossInUse(String prefix) {
     for (var path : below(prefix).keySet()) {
       var loss = settled(() -> compareIdentity(path));

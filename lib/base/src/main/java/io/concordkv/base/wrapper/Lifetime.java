@@ -76,6 +76,8 @@ public final class Lifetime implements Scheduler {
   private final class OwnedTimer implements Timer {
     private final Runnable task;
     private final boolean dueAtEnd;
+
+    /// The timer of the underlying loop that runs the task.
     private Timer scheduled;
 
     OwnedTimer(Duration delay, Runnable task, boolean dueAtEnd) {

@@ -73,7 +73,7 @@ public final class SteadyClock {
     return step;
   }
 
-  /// A time that has passed on both clocks; 0: it is unknown, or the wall clock is far behind.
+  /// A time that has passed on both clocks, or 0 if it is unknown or the wall clock is far behind.
   public long retentionMillis() {
     long step = stepMillis();
     return step < -MAX_LAG_MILLIS || !isKnown() ? 0 : state().millis + Math.min(0, step);

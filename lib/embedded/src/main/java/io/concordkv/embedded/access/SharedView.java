@@ -109,7 +109,8 @@ public final class SharedView {
     }
   }
 
-  /// As [LoopCalls#whenUnreachable].
+  /// Runs `release` when the program has dropped `reader` without closing it. The result runs it
+  /// earlier.
   public Cleaner.Cleanable whenUnreachable(Object reader, Runnable release) {
     return calls.whenUnreachable(reader, release);
   }

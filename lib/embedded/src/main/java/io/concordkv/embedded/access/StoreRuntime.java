@@ -44,7 +44,7 @@ public record StoreRuntime(
     return open(directory, config, archive, failed, closed, false);
   }
 
-  /// As [#open], with a shared lock and without any change of the store.
+  /// Opens the store in `directory` with a shared lock, and without any change of its files.
   public static StoreRuntime openReadOnly(
       Path directory,
       StoreConfig config,

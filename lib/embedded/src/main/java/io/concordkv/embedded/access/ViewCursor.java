@@ -97,8 +97,8 @@ public final class ViewCursor implements Cursor {
     }
   }
 
-  /// As [#checkOpen()], but it may miss a concurrent close. Volatile reads for each key and value
-  /// would slow a scan in memory by half.
+  /// Throws if the cursor is closed, but may miss a concurrent close. Volatile reads for each key
+  /// and value would slow a scan in memory by half.
   private void checkOpenCheaply() {
     if (closed.getPlain() || calls.seemsStopped()) {
       checkOpen();
@@ -193,6 +193,7 @@ public final class ViewCursor implements Cursor {
 
   private static <T> Iterator<T> startingWith(T first, Iterator<T> later) {
     return new Iterator<>() {
+      /// Whether `first` has been returned.
       private boolean started;
 
       @Override

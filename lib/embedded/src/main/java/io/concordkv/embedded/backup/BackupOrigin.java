@@ -15,7 +15,7 @@ record BackupOrigin(CommitHistory history, int migrations) {
   private static final ChecksummedFile FILE =
       new ChecksummedFile(0x434B4F52, 1, "origin of a backup");
 
-  /// That of a backup of an earlier release.
+  /// The origin of a backup that was stored without this file.
   private static final BackupOrigin UNKNOWN = new BackupOrigin(CommitHistory.UNKNOWN, -1);
 
   static BackupOrigin of(FileSystemDirectory parent, BackupManifest.Named backup) {

@@ -76,7 +76,7 @@ final class LogReplay {
   /// Replays a segment, without the commits that the engine has. Blocks.
   ///
   /// @param source the history of the segments in `directory`
-  /// @param writtenMillis a time at which the segment existed; 0: unknown
+  /// @param writtenMillis a time at which the segment existed, or 0 if it is unknown
   void add(
       FileSystemDirectory directory,
       ArchivedSegment segment,

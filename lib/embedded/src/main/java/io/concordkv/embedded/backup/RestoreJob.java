@@ -84,7 +84,7 @@ public final class RestoreJob {
 
   /// Lets a restore to a time compare the timestamps of commits with those of the archive's files.
   ///
-  /// @param modifiedMillis returns the modification time for a file name; 0: unknown
+  /// @param modifiedMillis returns the modification time for a file name, or 0 if it is unknown
   public void compareFileTimes(ToLongFunction<String> modifiedMillis) {
     archivedMillis = modifiedMillis;
   }

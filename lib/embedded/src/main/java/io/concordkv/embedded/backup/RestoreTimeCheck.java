@@ -29,9 +29,10 @@ final class RestoreTimeCheck {
   /// The sum of all steps so far.
   private long offsetMillis;
 
-  /// The first commit that the restore leaves out; 0: none yet.
+  /// The first commit that the restore leaves out, or 0 until one is found.
   private long excludedCommit;
 
+  /// The recorded time of [#excludedCommit].
   private long excludedMillis;
 
   /// The timestamp of the last restored commit, or else of the backup.
@@ -49,6 +50,7 @@ final class RestoreTimeCheck {
   /// The sum of the recorded steps, and the last commit up to the target if they are undone.
   private long steppedMillis;
 
+  /// The last commit up to the target time, if the steps of the clock are subtracted.
   private long steadyCommit;
 
   /// Whether the log records a step of the clock.
@@ -68,7 +70,7 @@ final class RestoreTimeCheck {
 
   /// Reads the next segment. Blocks.
   ///
-  /// @param writtenMillis a time at which the segment existed; 0: unknown
+  /// @param writtenMillis a time at which the segment existed, or 0 if it is unknown
   void add(
       FileSystemDirectory directory,
       ArchivedSegment segment,
@@ -127,7 +129,8 @@ final class RestoreTimeCheck {
           "but commit %d has the earlier time %s".formatted(commit, Instant.ofEpochMilli(millis)));
     } else if (millis == excludedMillis
         && history.terms().stream().anyMatch(term -> term.firstCommit() == commit)) {
-      // Older releases repeat their latest timestamp until the clock reaches it.
+      // A log that was stored without clock steps repeats its latest time until the clock reaches
+      // it.
       doubtExcluded("and so is commit %d, after a restart".formatted(commit));
     }
     lastCommit = group.lastCommit();

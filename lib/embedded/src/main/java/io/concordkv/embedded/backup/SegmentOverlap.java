@@ -7,7 +7,7 @@ import io.concordkv.embedded.log.CommitRecord;
 import org.jspecify.annotations.Nullable;
 
 /// Compares the commits that consecutive segments of a log have in common. This finds two histories
-/// in the archives and backups of earlier releases, which record no write sessions.
+/// in archives and backups that were stored without write sessions.
 final class SegmentOverlap {
   private final long store;
 

@@ -47,9 +47,9 @@ public record StoreIdentity(long id, EngineDirectory current, @Nullable EngineDi
     }
   }
 
-  /// As [#openOrCreate], before the store is opened. This is the first file of a store: throws a
-  /// [CorruptionError] if it is missing while others exist. Only the empty directories of the
-  /// engine and the log precede it. They tell a new store from a checkpoint that has lost its
+  /// Reads or creates the file before the store is opened. This is the first file of a store:
+  /// throws a [CorruptionError] if it is missing while others exist. Only the empty directories of
+  /// the engine and the log precede it. They tell a new store from a checkpoint that has lost its
   /// files.
   public static StoreIdentity open(Env env, String engine) {
     var files = env.files();

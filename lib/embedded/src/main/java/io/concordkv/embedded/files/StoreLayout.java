@@ -42,7 +42,7 @@ public final class StoreLayout {
     }
   }
 
-  /// As [#checkOutside], for all stores that exist above `target`.
+  /// Throws a [ConcordException] if any store that exists above `target` may replace or delete it.
   public static void checkOutsideStores(Path target) {
     for (var above = real(target).getParent(); above != null; above = above.getParent()) {
       if (Files.isRegularFile(above.resolve(StoreIdentity.NAME))) {

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class LockIndex {
   private static final class KeyLock {
     private final List<LockOwner> owners = new ArrayList<>(1);
+
+    /// The mode in which the owners hold the key.
     private LockMode mode = LockMode.SHARED;
 
     /// Requests for this key, in the order of their arrival.

@@ -90,7 +90,7 @@ final class LockTable {
         && !index.anyConflictingWaiter(LockMode.EXCLUSIVE, key, _ -> true);
   }
 
-  /// As [#isFree(Bytes)], for all keys in `range`.
+  /// Whether an owner without locks could write all keys in `range` now.
   boolean isFree(KeyRange range) {
     var scope = LockScope.range(LockMode.EXCLUSIVE, range);
     return !index.anyConflictingHolder(null, scope, _ -> true)

@@ -46,7 +46,10 @@ public final class StoreLocks {
     /// When it began, or last received a lock that it had waited for.
     private long grantedNanos;
 
+    /// The lock request that waits, or null if none does.
     private @Nullable LockRequest request;
+
+    /// The timeout of the waiting request, or null if none is running.
     private @Nullable Timer timer;
 
     private Participant(LockOwner owner, @Nullable PendingCommit commit, long sinceNanos) {

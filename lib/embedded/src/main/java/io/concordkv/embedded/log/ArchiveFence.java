@@ -76,8 +76,8 @@ final class ArchiveFence implements AutoCloseable {
     return archived;
   }
 
-  /// As [#check()], and records that the commits up to `commit` are those of this store. Call it
-  /// before their segment gets its name.
+  /// [Checks][#check()] that no other copy has written to the archive, and records that the commits
+  /// up to `commit` are those of this store. Call it before their segment gets its name.
   void claim(long commit) {
     long recorded = check(0).lastCommit();
     claimedCommit = Math.max(claimedCommit, commit);

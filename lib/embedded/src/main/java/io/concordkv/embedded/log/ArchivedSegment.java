@@ -76,9 +76,16 @@ public record ArchivedSegment(long firstCommit, long lastCommit) {
     /// Frames that are not in the file yet.
     private ByteWriter frames = new ByteWriter(HEADER_BYTES);
 
+    /// The file position of the next write.
     private long at;
+
+    /// The first commit written so far, or 0 if there is none.
     private long firstCommit;
+
+    /// The last commit written so far.
     private long lastCommit;
+
+    /// The latest time of a written group, in milliseconds.
     private long time;
 
     /// @param store the id of the store that owns the log
@@ -154,14 +161,23 @@ public record ArchivedSegment(long firstCommit, long lastCommit) {
     private final String path;
     private final StoredFile file;
     private final long size;
+
+    /// The bytes that were read from the file. Its position marks those that are not parsed yet.
     private ByteBuffer window = ByteBuffer.allocate(BLOCK_BYTES).limit(0);
+
+    /// The file position of the next byte to parse.
     private long at;
 
     /// The unread groups of the current block.
     private ByteReader block = new ByteReader(Bytes.EMPTY);
 
+    /// The first commit read so far, or 0 if there is none.
     private long firstCommit;
+
+    /// The last commit read so far.
     private long lastCommit;
+
+    /// Whether the last group has been read.
     private boolean ended;
 
     public Reader(FileSystemDirectory directory, ArchivedSegment log, long store) {

@@ -27,7 +27,7 @@ public record CommitHistory(List<Term> terms, long lastCommit) {
   /// The limit of a file with a history.
   public static final int MAX_BYTES = 32 << 10;
 
-  /// The history of the files of an earlier release. It agrees with every other one.
+  /// The history of files that were stored without write sessions. It agrees with every other one.
   public static final CommitHistory UNKNOWN = new CommitHistory(List.of(), 0);
 
   private static final ChecksummedFile FILE =

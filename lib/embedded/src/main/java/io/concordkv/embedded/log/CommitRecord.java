@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /// commits. The groups are compressed together if that saves space. The format is
 /// docs/formats/embedded.md.
 public final class CommitRecord {
-  /// Kinds of earlier versions, without a time.
+  /// Kinds of stored records without a time. They are only read.
   static final int RAW_UNTIMED = 1;
 
   static final int LZ4_UNTIMED = 2;
@@ -69,8 +69,9 @@ public final class CommitRecord {
     addAfterStep(batch, now, 0);
   }
 
-  /// As [#add], after a step of the wall clock; 0: none. The step is stored as the deletion of an
-  /// empty range, which all releases ignore and no batch contains.
+  /// Adds a commit after the wall clock has stepped by `stepMillis`, which is 0 without a step. The
+  /// step is stored as the deletion of an empty range, which all releases ignore and no batch
+  /// contains.
   void addAfterStep(WriteBatch batch, long now, long stepMillis) {
     if (isEmpty() || batch.mark() != lastCommit + 1 || now != time || stepMillis != 0) {
       endGroup();
@@ -144,8 +145,8 @@ public final class CommitRecord {
       return firstCommit + count - 1;
     }
 
-    /// Reads the step of the wall clock before this group, in place of [#read]; 0: none is
-    /// recorded.
+    /// Reads the step of the wall clock before this group, in place of [#read]. Returns 0 if none
+    /// is recorded.
     public long readStepMillis() {
       if (commits.length() == 0 || commits.u8() != DELETE_RANGE) {
         return 0;

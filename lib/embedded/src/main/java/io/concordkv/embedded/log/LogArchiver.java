@@ -195,7 +195,11 @@ public final class LogArchiver {
     private final ArchiveFence fence;
     private final WalSegment segment;
     private final long last;
+
+    /// The segment that is being copied, or null before the first step.
     private @Nullable WalSegmentReader reader;
+
+    /// The copy in the archive, or null before the first step.
     private ArchivedSegment.@Nullable Writer writer;
 
     /// @param last the archive already has the commits up to this one

@@ -133,7 +133,8 @@ public final class StoredMap<K, V> extends AbstractMap<K, V>
     return first(bounds, order, _ -> true) == null;
   }
 
-  /// As [#put], but faster: it does not read the previous value.
+  /// Sets the value of a key. It is faster than [#put], because it does not read the previous
+  /// value.
   public void set(K key, V value) {
     source.write(new WriteBatch().put(writableKey(key), layout.values().encode(value)));
   }
@@ -192,7 +193,8 @@ public final class StoredMap<K, V> extends AbstractMap<K, V>
     return same(exchangeIf(layout.storedKey(key), old -> same(old, expected), null), expected);
   }
 
-  /// As [#exchange], without a write if the condition does not hold.
+  /// Stores `next` if the current value meets the condition, and returns that value. It starts no
+  /// transaction if the first read fails the condition.
   private @Nullable V exchangeIf(Bytes key, Predicate<@Nullable V> when, @Nullable Bytes next) {
     var current = bounds.contains(key) ? decode(source.get(key)) : null;
     return when.test(current) ? exchange(key, when, next) : current;

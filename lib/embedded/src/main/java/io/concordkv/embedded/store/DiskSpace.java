@@ -55,6 +55,7 @@ public final class DiskSpace {
   /// Whether writes are refused for lack of space.
   private boolean full;
 
+  /// Whether writes wait because a flush in progress may free enough space.
   private boolean tight;
 
   /// Whether a worker uses the reserve file: one at a time.
@@ -172,8 +173,8 @@ public final class DiskSpace {
     checkAfter(RETRY);
   }
 
-  /// As [#diskFull], for the log. While the store closes it does not wait for free space, which may
-  /// never come.
+  /// Runs `retry` when a write of the log that failed on a full disk can succeed. While the store
+  /// closes it does not wait for free space, which may never come.
   void logDiskFull(FileException noSpace, Runnable retry) {
     if (closing && !reserved) {
       throw noSpace;

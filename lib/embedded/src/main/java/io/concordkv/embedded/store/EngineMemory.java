@@ -75,7 +75,8 @@ final class EngineMemory {
         : retainedBufferBytes();
   }
 
-  /// As [VersionedEngine#supersededBytes()]; 0 for other engines.
+  /// The total size of all versions that a [VersionedEngine] has ever kept for a view, or 0 for
+  /// other engines.
   long supersededBytes() {
     return measured instanceof VersionedEngine versioned ? versioned.supersededBytes() : 0;
   }

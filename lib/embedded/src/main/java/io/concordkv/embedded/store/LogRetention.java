@@ -153,14 +153,14 @@ public final class LogRetention {
     return wal.end() + pendingBytes - positions.trimPosition();
   }
 
-  /// As [#bytes()], estimated before compression.
+  /// The bytes of the log that the engine lacks, estimated before compression.
   long uncompressedBytes() {
     long packed = bytes() - pendingBytes;
     return pendingBytes
         + (rawBytes <= appended ? packed : (long) ((double) packed * rawBytes / appended));
   }
 
-  /// As [#bytes()], but 0 if the log has no space.
+  /// The bytes of the log that the engine lacks, or 0 if the log has no space.
   long savableBytes() {
     return wal.outOfSpace() ? 0 : bytes();
   }

@@ -75,7 +75,8 @@ public record OfflineStore(
     return readEngine(findings, () -> engine.check(files, directory, findings));
   }
 
-  /// As [#checkEngine], and passes the readable key-value pairs to `pairs`.
+  /// Passes the readable key-value pairs of the engine to `pairs`, and returns its last commit, or
+  /// -1 if damage hides it.
   long rescueEngine(Findings findings, BiConsumer<Bytes, Bytes> pairs) {
     return readEngine(findings, () -> engine.rescue(files, directory, findings, pairs));
   }

@@ -46,6 +46,7 @@ public final class SalvageJob implements OfflineStore.LogVisitor {
   /// The last commit in the new store; -1 if damage hides it.
   private long mark;
 
+  /// Whether damage has ended the replay of the log.
   private boolean stopped;
 
   /// Whether the last part of the log read so far was damaged.

@@ -36,6 +36,8 @@ public final class SharedMemory {
     private final Runnable shrunk;
     private final Part buffers = new Part();
     private final Part cache = new Part();
+
+    /// The limit of all stores together, as of the last distribution.
     private volatile long totalBytes;
 
     /// Memory that the store cannot give back.
@@ -72,6 +74,8 @@ public final class SharedMemory {
 
   private static final class Part {
     long demand = NO_LIMIT;
+
+    /// The size that the last distribution has granted.
     volatile long bytes;
 
     /// The largest size since the store was last told of a smaller one.

@@ -161,8 +161,8 @@ public final class Store {
     return open(env, config, archive, publisher, new SharedMemory());
   }
 
-  /// As [#open(Env, StoreConfig, FileSystemDirectory, ViewPublisher)], for a store that shares its
-  /// memory with others.
+  /// [Opens or creates][#open(Env, StoreConfig, FileSystemDirectory, ViewPublisher)] a store that
+  /// shares its memory with others.
   public static Store open(
       Env host,
       StoreConfig config,

@@ -66,7 +66,8 @@ public final class Lz4BlockCompressor {
     return compress(new int[1 << HASH_BITS], source, offset, length, target, at);
   }
 
-  /// As [#compress(byte[], int, int, byte[], int)], with the same output and without an allocation.
+  /// Compresses a block without an allocation. The output is that of [#compress(byte[], int, int,
+  /// byte[], int)].
   public int compressNext(byte[] source, int offset, int length, byte[] target, int at) {
     System.arraycopy(EMPTY_TABLE, 0, table, 0, table.length);
     return compress(table, source, offset, length, target, at);

@@ -10,7 +10,7 @@ final class BatchRanges {
   /// The end of each range by its start. They neither overlap nor touch.
   private final TreeMap<Bytes, End> ends = new TreeMap<>();
 
-  /// @param key null: behind all keys
+  /// @param key the end of a range, or null if it is after all keys
   private record End(@Nullable Bytes key) {
     boolean isBehind(Bytes other) {
       return key == null || key.compareTo(other) > 0;

@@ -80,7 +80,8 @@ public interface Engine extends View {
   /// is removed as far as the disk allows.
   void checkpoint(String directory, Runnable done, Consumer<FileException> refused);
 
-  /// As [#checkpoint(String, Runnable, Consumer)], but throws the error if the copy fails.
+  /// [Copies][#checkpoint(String, Runnable, Consumer)] all earlier writes to the new directory
+  /// `directory`, and throws the error if the copy fails.
   default void checkpoint(String directory, Runnable done) {
     checkpoint(
         directory,

@@ -33,6 +33,8 @@ public final class MeasuredEngine implements Engine {
   private final class Meter {
     private final String operation;
     private final Latencies latencies = new Latencies();
+
+    /// The number of all operations, measured or not.
     private long count;
 
     /// The number of operations up to the next measured one.

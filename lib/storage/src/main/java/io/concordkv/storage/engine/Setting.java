@@ -62,7 +62,7 @@ public record Setting(
     return new Setting(name, Kind.NUMBER, least, most, upTo, defaults, List.of(), about);
   }
 
-  /// As [#number], for a size that users may write with KiB, MiB or GiB.
+  /// Defines a size from `least` to `most` inclusive, which users may write with KiB, MiB or GiB.
   public static Setting bytes(String name, long least, long most, long fallback, String about) {
     return new Setting(name, Kind.BYTES, least, most, 1, List.of(fallback), List.of(), about);
   }

@@ -26,7 +26,8 @@ public interface View extends AutoCloseable {
   /// The pairs of `range` in `order`. The cursor must be closed before the view.
   Cursor scan(KeyRange range, Order order);
 
-  /// As [#scan], for a long scan whose data is not read again soon: it stays out of caches.
+  /// The pairs of `range` in `order`, for a long scan whose data is not read again soon: it stays
+  /// out of caches.
   default Cursor scanOnce(KeyRange range, Order order) {
     return scan(range, order);
   }

@@ -134,8 +134,8 @@ public final class Wal implements AutoCloseable {
     return openAt(env, directory, options, (record, position) -> replay.accept(record));
   }
 
-  /// As [#open(Env, String, WalOptions, Consumer)], but passes the position behind each record: the
-  /// result of its [#append(WalRecord)].
+  /// [Opens and replays][#open(Env, String, WalOptions, Consumer)] the log, and also passes the
+  /// position after each record: the result of its [#append(WalRecord)].
   public static Wal openAt(
       Env env, String directory, WalOptions options, ObjLongConsumer<WalRecord> replay) {
     return openAt(
@@ -148,8 +148,8 @@ public final class Wal implements AutoCloseable {
         });
   }
 
-  /// As [#openAt(Env, String, WalOptions, ObjLongConsumer)], for a host that can tolerate damage.
-  /// `damaged` receives each unreadable part, in order with the records.
+  /// [Opens and replays][#openAt(Env, String, WalOptions, ObjLongConsumer)] the log for a host that
+  /// can tolerate damage. `damaged` receives each unreadable part, in order with the records.
   public static Wal openAt(
       Env env,
       String directory,

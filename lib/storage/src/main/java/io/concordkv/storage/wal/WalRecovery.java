@@ -83,7 +83,7 @@ record WalRecovery(
         marker, tail, reading.segments, reading.sequence + 1, chain.end(), chain.checksum());
   }
 
-  /// As [#run], but read-only.
+  /// Reads the log as a [recovery][#run] does, but changes no file.
   static WalTail look(
       FileSystem files,
       String directory,
@@ -172,7 +172,11 @@ record WalRecovery(
     private final Consumer<WalDamage> damaged;
     private final List<OpenSegment> segments = new ArrayList<>();
     private final GroupChain chain = new GroupChain();
+
+    /// The sequence number of the previous segment.
     private long sequence;
+
+    /// Whether [#sequence] comes from a readable header, and is not only counted.
     private boolean numbered;
 
     private Reading(

@@ -31,7 +31,7 @@ enum CertificateExtension {
   /// The bit `keyCertSign` in the first byte of the key usages, from the right.
   private static final int SIGNS_CERTIFICATES = 2;
 
-  /// @param pathLength the limit of authorities below this one; null: none
+  /// @param pathLength the limit of authorities below this one, or null if there is no limit
   record BasicConstraints(boolean authority, @Nullable BigInteger pathLength) {}
 
   private interface Decoder<T> {

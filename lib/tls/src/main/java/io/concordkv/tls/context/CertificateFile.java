@@ -22,7 +22,7 @@ final class CertificateFile {
         });
   }
 
-  /// As [#parse], but skips damaged certificates as long as another one remains.
+  /// Returns the certificates of a file, and skips damaged ones as long as another one remains.
   ///
   /// @param problems receives a message about each damaged one
   static List<X509Certificate> usable(PemFile file, Consumer<String> problems) {

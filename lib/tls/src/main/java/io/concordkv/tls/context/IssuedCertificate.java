@@ -43,9 +43,9 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
 
   /// The content of a new certificate.
   ///
-  /// @param commonName empty: none
+  /// @param commonName the subject's common name, or an empty string for none
   /// @param organization may be empty if there is a common name
-  /// @param hosts host names and IP addresses; empty: none
+  /// @param hosts host names and IP addresses. The list may be empty
   /// @param authority whether it may sign others
   public record Request(
       String commonName,
@@ -72,7 +72,7 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
 
   /// Issues a certificate with a new EC key.
   ///
-  /// @param issuer null: the certificate signs itself
+  /// @param issuer the signing CA, or null if the certificate signs itself
   public static IssuedCertificate issue(Request request, @Nullable IssuedCertificate issuer) {
     try {
       var generator = KeyPairGenerator.getInstance("EC");
@@ -85,7 +85,8 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
 
   /// Issues a certificate for `keys`.
   ///
-  /// @param issuer null: the certificate signs itself. The signing key must be an EC key
+  /// @param issuer the signing CA, or null if the certificate signs itself. The signing key must be
+  ///   an EC key
   public static IssuedCertificate issue(
       Request request, KeyPair keys, @Nullable IssuedCertificate issuer) {
     try {

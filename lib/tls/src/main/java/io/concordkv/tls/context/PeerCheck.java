@@ -34,7 +34,8 @@ final class PeerCheck extends X509ExtendedTrustManager {
   private final String host;
   private final Predicate<X509Certificate> known;
 
-  /// @param host name or address that the certificate of a server must have; empty: any
+  /// @param host the name or address that the certificate of a server must have, or an empty string
+  ///   to accept any
   /// @param known whether a certificate needs no authority, names or uses
   PeerCheck(
       TrustedAuthorities authorities,

@@ -71,7 +71,7 @@ public final class TlsContext extends SslContext {
   private final Consumer<String> problems;
   private final OpenPeers open;
 
-  /// Presented in place of the certificate in the files; null: none.
+  /// The certificate that is presented in place of that in the files, or null if there is none.
   private final @Nullable IssuedCertificate substitute;
 
   /// Accepts further certificates, beside those of the authorities; see [#alsoTrust].
@@ -91,6 +91,8 @@ public final class TlsContext extends SslContext {
     final List<PemFile> files;
     final @Nullable TlsIdentity identity;
     final PeerCheck check;
+
+    /// The JDK's context for these files, or null until a connection needs it.
     private @Nullable JdkSslContext jdk;
 
     Loaded(List<PemFile> files, @Nullable TlsIdentity identity, PeerCheck check) {
@@ -189,9 +191,9 @@ public final class TlsContext extends SslContext {
         settings, Side.CLIENT, host, http2 ? List.of(HTTP_2) : List.of(), null, problems);
   }
 
-  /// As [#client(TlsSettings, String, boolean, Consumer)], for HTTP/2.
+  /// Creates the context of HTTP/2 connections to one server.
   ///
-  /// @param substitute presented in place of the certificate in `settings`; null: none
+  /// @param substitute a certificate to present in place of that in `settings`, or null
   public static TlsContext client(
       TlsSettings settings,
       String host,
@@ -249,7 +251,7 @@ public final class TlsContext extends SslContext {
     this.known = known;
   }
 
-  /// Returns the certificate that the files have now; null: none.
+  /// Returns the certificate that the files have now, or null if this side has none.
   public @Nullable X509Certificate certificate() {
     latest();
     var identity = current.identity;
@@ -269,7 +271,8 @@ public final class TlsContext extends SslContext {
     return Optional.of(lastProblem).filter(problem -> !problem.isEmpty());
   }
 
-  /// Returns the own certificate and its chain, after a look at the files; empty: none.
+  /// Returns this side's certificate and its chain, after a look at the files. The list is empty
+  /// without a certificate.
   List<X509Certificate> chain() {
     var identity = latest().identity;
     return identity == null ? List.of() : List.of(identity.getCertificateChain(""));
@@ -424,9 +427,9 @@ public final class TlsContext extends SslContext {
     return handler(channel, true);
   }
 
-  /// As [#handler(Channel)]. Internal.
+  /// Returns the [handler][#handler(Channel)] of one connection, with or without HTTP/2.
   ///
-  /// @param http2 false: a server declines HTTP/2
+  /// @param http2 if false, a server declines HTTP/2
   public SslHandler handler(Channel channel, boolean http2) {
     String peer = null;
     int port = -1;

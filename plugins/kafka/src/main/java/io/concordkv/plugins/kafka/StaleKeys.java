@@ -46,7 +46,7 @@ final class StaleKeys implements AutoCloseable {
   private boolean positioned;
   private byte[] first = new byte[0];
 
-  /// The first key of the next pass; null: this is the last one.
+  /// The first key of the next pass, or null if this pass is the last one.
   private byte @Nullable [] next = {0};
 
   /// @param resets the offset of `reset` in each partition

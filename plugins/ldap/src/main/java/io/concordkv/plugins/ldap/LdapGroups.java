@@ -29,7 +29,7 @@ final class LdapGroups {
   /// The groups with roles that are given as DNs.
   private final Map<String, DN> dns = new HashMap<>();
 
-  /// @param withRoles empty: any group may have roles
+  /// @param withRoles the groups that have roles, or an empty set if any group may have them
   LdapGroups(PluginSettings settings, DN userBase, Set<String> withRoles) {
     this.withRoles = withRoles;
     nested = settings.isOn("nested-groups");

@@ -5,7 +5,7 @@ import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 
 /// What gRPC did with one call: whether the request was handed to a live connection, and whether
-/// the other end answered. A write may be repeated only while [#sent] is false.
+/// the other end responded. A write may be repeated only while [#sent] is false.
 public final class CallTrace extends ClientStreamTracer {
   private volatile boolean sent;
   private volatile boolean answered;

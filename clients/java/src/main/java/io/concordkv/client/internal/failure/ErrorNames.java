@@ -56,7 +56,7 @@ public final class ErrorNames {
 
   private ErrorNames() {}
 
-  /// The name of the failure of a call; empty: it has none.
+  /// The name of the failure of a call, or an empty string if it has none.
   public static String of(@Nullable Throwable failure) {
     if (failure == null) {
       return "";
@@ -68,7 +68,7 @@ public final class ErrorNames {
     return ofText(String.valueOf(Status.fromThrowable(failure).getDescription()));
   }
 
-  /// The name of the reason why a member has cancelled a watch; empty: none.
+  /// The name of the reason why a member has cancelled a watch, or an empty string if it has none.
   ///
   /// @param oldToken whether the token may have expired: etcd 3.4 then denies the permission
   public static String ofCancelledWatch(WatchResponse message, boolean oldToken) {
@@ -98,7 +98,7 @@ public final class ErrorNames {
     return String.valueOf(failure.getMessage()).startsWith("keyspace " + keyspace + ": ");
   }
 
-  /// The name in the trailers of a failure; null: the member has sent none.
+  /// The name in the trailers of a failure, or null if the member has sent none.
   public static @Nullable String sentWith(Throwable failure) {
     var trailers = Status.trailersFromThrowable(failure);
     return trailers == null ? null : trailers.get(TRAILER);

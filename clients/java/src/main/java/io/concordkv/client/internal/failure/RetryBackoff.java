@@ -15,7 +15,8 @@ public final class RetryBackoff {
     return millis(retries, Long.MAX_VALUE);
   }
 
-  /// As [#millis(int)], but leaves half of the remaining time for the attempt.
+  /// Returns the pause after `retries` earlier pauses, but leaves half of the remaining time for
+  /// the attempt.
   public static long millis(int retries, long remainingMillis) {
     long pause = doubled(FIRST_MILLIS, MAX_MILLIS, retries);
     return jitter(Math.max(FIRST_MILLIS, Math.min(pause, remainingMillis / 2)));
@@ -26,7 +27,8 @@ public final class RetryBackoff {
     return Math.min(firstMillis << Math.min(retries, 30), maxMillis);
   }
 
-  /// As [#doubled], with [#jitter].
+  /// Returns the [doubled][#doubled] pause after `retries` earlier ones, randomly shortened by up
+  /// to a half.
   public static long millis(long firstMillis, long maxMillis, int retries) {
     return jitter(doubled(firstMillis, maxMillis, retries));
   }

@@ -50,7 +50,8 @@ public final class ShardTable {
 
   /// The shards that can have keys from `key` to before `end`, in their order.
   ///
-  /// @param end empty: only `key`; a zero byte: the range has no end
+  /// @param end the exclusive end. An empty one selects only `key`, and a zero byte all keys from
+  ///   `key` on
   public List<Shard> shards(ByteString key, ByteString end) {
     var bucket = buckets.common(key, end);
     return bucket.isPresent()

@@ -34,7 +34,7 @@ public final class NearestSite<M> {
 
   /// The place of a member.
   ///
-  /// @param datacenter empty: unknown
+  /// @param datacenter the member's datacenter, or an empty string if it is unknown
   /// @param nanos the shortest round trip so far
   public record Distance(String datacenter, long nanos) {
     public static final Distance UNKNOWN = new Distance("", Long.MAX_VALUE);
@@ -48,7 +48,8 @@ public final class NearestSite<M> {
     }
   }
 
-  /// @param wanted the datacenter of the client; empty: that with the shortest round trip
+  /// @param wanted the datacenter of the client, or an empty string for that with the shortest
+  ///   round trip
   /// @param check updates the distance of a member, and tells whether it serves
   /// @param prefer lets further calls start at a member
   public NearestSite(

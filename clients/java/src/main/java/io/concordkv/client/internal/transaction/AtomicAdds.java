@@ -87,8 +87,8 @@ public final class AtomicAdds {
         .build();
   }
 
-  /// Returns one add that succeeds exactly if both succeed one after the other; empty: there is
-  /// none. `clients/contract/adds.tsv` has the rules.
+  /// Returns one add that succeeds exactly if both succeed one after the other, or an empty result
+  /// if there is none. `clients/contract/adds.tsv` has the rules.
   static Optional<Add> merge(Add first, Add second) {
     long shift = second.getDelta();
     long min = second.hasMin() ? second.getMin() : Long.MIN_VALUE;

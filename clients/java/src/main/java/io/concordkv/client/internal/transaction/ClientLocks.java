@@ -25,7 +25,7 @@ final class ClientLocks implements AutoCloseable {
   private final TransactionRoute calls;
   private final TransactionPriority priority;
 
-  /// Null: the cluster does not know the transaction yet.
+  /// The rank of the transaction, or null while the cluster does not know it.
   private @Nullable TransactionRank rank;
 
   private volatile @Nullable Future<?> keeper;

@@ -67,7 +67,7 @@ final class ContendedKeys {
     return some.stream().filter(others::contains).toList();
   }
 
-  /// The keys to lock for a transaction that begins with `first`; null: none.
+  /// The keys to lock for a transaction that begins with `first`, or null if there are none.
   synchronized @Nullable KeySet find(KeyRange first, long nowNanos) {
     var found = sets.get(first);
     if (found != null && nowNanos - found.endNanos >= 0) {

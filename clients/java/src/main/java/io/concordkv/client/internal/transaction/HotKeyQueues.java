@@ -142,7 +142,7 @@ public final class HotKeyQueues {
     empty = keys.isEmpty();
   }
 
-  /// The group for which a first run waits before it reads `key`; null: none.
+  /// The group for which a first run waits before it reads `key`, or null if it need not wait.
   @Nullable Group awaitedGroup(KeyRange key) {
     lock.lock();
     try {

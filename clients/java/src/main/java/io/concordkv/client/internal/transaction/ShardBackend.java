@@ -64,10 +64,10 @@ final class ShardBackend implements TransactionBackend {
   /// The rejection after which this transaction commits with `Txn`; null if there was none.
   private @Nullable RuntimeException storeRefusal;
 
-  /// The revision of the first read; 0: none.
+  /// The revision of the first read, or 0 before it.
   private long revision;
 
-  /// A key of the shard that has this revision; null: none was read.
+  /// A key of the shard that has this revision, or null if none was read.
   private @Nullable KeyRange anchor;
 
   private boolean outdated;
@@ -327,7 +327,7 @@ final class ShardBackend implements TransactionBackend {
     return next;
   }
 
-  /// @param revision 0: the latest
+  /// @param revision the revision to read, or 0 for the latest
   private static RequestOp range(KeyRange range, long revision) {
     var request = RangeRequest.newBuilder().setKey(range.getKey()).setRangeEnd(range.getRangeEnd());
     return RequestOp.newBuilder().setRequestRange(request.setRevision(revision)).build();

@@ -75,7 +75,7 @@ final class StoreBackend implements TransactionBackend.Spanning {
 
   /// A store with revisions of its own: an etcd keyspace, or a shard of a sharded one.
   ///
-  /// @param shard 0: the only one
+  /// @param shard the id of the shard, or 0 if the keyspace has only one
   private record Store(String keyspace, long shard) {}
 
   StoreBackend(StoreCalls calls, ClientLocks locks, ContendedKeys contended, TransactionTurn turn) {

@@ -167,7 +167,7 @@ public final class TransactionRun {
     }
   }
 
-  /// @param lease 0: none
+  /// @param lease the ID of a lease, or 0 for none
   void put(KeyRange key, ByteString value, long lease) {
     var put = PutRequest.newBuilder().setKey(key.getKey()).setValue(value).setLease(lease);
     replace(key, write(key).setPut(put));

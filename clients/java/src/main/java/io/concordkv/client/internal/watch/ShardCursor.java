@@ -39,7 +39,7 @@ public final class ShardCursor {
     return request.toBuilder().clearCursor().addAllCursor(positions.values()).build();
   }
 
-  /// As [#resume(WatchRangeRequest)], for the range of a watch of etcd.
+  /// Returns the request that continues a watch of etcd's API on a new connection.
   public WatchRangeRequest resume(WatchCreateRequest request) {
     var range = KeyRange.newBuilder().setKey(request.getKey()).setRangeEnd(request.getRangeEnd());
     return resume(

@@ -34,7 +34,7 @@ public final class SharedWatches {
 
   /// Creates the calls to the member.
   public interface Calls {
-    /// @param token identifies the user; empty: none
+    /// @param token identifies the user, or is empty for a call without one
     <Q, A> ClientCall<Q, A> create(MethodDescriptor<Q, A> method, String token);
   }
 

@@ -18,7 +18,8 @@ public final class WatchBuffer {
 
   /// A position in a watch.
   ///
-  /// @param revision the first revision that is not complete; 0: there is none for the whole range
+  /// @param revision the first revision that is not complete, or 0 if the whole range has no single
+  ///   one
   /// @param shards empty in an etcd keyspace
   public record Cursor(long revision, List<WatchPosition> shards) {
     public boolean known() {
@@ -52,7 +53,7 @@ public final class WatchBuffer {
 
   /// Notes a response of a member that has registered the watch.
   ///
-  /// @param message null: only the position has changed
+  /// @param message null if only the position has changed
   public void add(@Nullable WatchResponse message, Cursor after) {
     change(() -> {
       if (message != null) {

@@ -95,7 +95,7 @@ public final class WatchConnection {
     typed.sendMessage(first);
   }
 
-  /// The id of the history that the member has named; empty: none.
+  /// The id of the history that the member has named, or an empty string if it has named none.
   public String history() {
     return history;
   }

@@ -32,7 +32,7 @@ public final class WatchHistory {
 
   /// The state of a member that does not lag.
   ///
-  /// @param named the id of its history; empty: none
+  /// @param named the id of its history, or an empty string if it names none
   public record Latest(String named, ResponseHeader header) {}
 
   /// Makes a linearizable read that any user of a watch from `key` on may make.
@@ -66,7 +66,7 @@ public final class WatchHistory {
     return latest;
   }
 
-  /// The id of the history in the headers of a response; empty: none.
+  /// The id of the history in the headers of a response, or an empty string if they have none.
   public static String named(Metadata headers) {
     return Objects.requireNonNullElse(headers.get(HEADER), "");
   }
@@ -82,8 +82,9 @@ public final class WatchHistory {
     return id;
   }
 
-  /// As [#fits], for the latest state. A watch over shards has no revision in its responses, so it
-  /// relies on this check of the expected one.
+  /// Whether the latest state belongs to this history, and is no older than the earlier responses.
+  /// A watch over shards has no revision in its responses, so it relies on this check of the
+  /// expected one.
   public boolean confirm(Latest latest) {
     boolean fits = fits(latest.named(), latest.header());
     expected = fits ? 0 : expected;

@@ -17,7 +17,7 @@ public final class WatchPosition {
   /// Number of events that a new connection repeats.
   private int repeated;
 
-  /// @param revision start of the watch; 0: the next change
+  /// @param revision the start of the watch, or 0 for the next change
   public WatchPosition(long revision) {
     this.revision = revision;
   }

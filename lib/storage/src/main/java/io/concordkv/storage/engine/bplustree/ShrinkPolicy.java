@@ -22,9 +22,10 @@ final class ShrinkPolicy {
   /// The step that began while an older tree was read.
   private Step hindered = Step.NONE;
 
-  /// The size of the file and its used units at the last move.
+  /// The size of the file in units at the last move.
   private long end;
 
+  /// The number of used units at the last move.
   private long taken;
 
   /// Requests a move, however little space is free.

@@ -164,7 +164,7 @@ final class TreeCheckpoint {
     }
   }
 
-  /// As [#step]. Empty while there is more work.
+  /// Does one [step][#step]. The result is empty while there is more work.
   Optional<Step> next() {
     var step = step();
     boolean ended = step.finished() || step.damage() != null || over;

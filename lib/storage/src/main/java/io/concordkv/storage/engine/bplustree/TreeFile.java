@@ -128,13 +128,13 @@ final class TreeFile {
     return page;
   }
 
-  /// As [#page], but without caching: for a page that will soon be replaced.
+  /// Returns a page without adding it to the cache, because it will soon be replaced.
   TreePage peek(long place, long generation, int kind) {
     var cached = cache.get(place, generation, false);
     return cached == null ? read(place, generation, kind) : checked(cached, kind);
   }
 
-  /// As [#page], but always from the disk.
+  /// Reads a page from the disk, even if the cache has it.
   TreePage read(long place, long generation, int kind) {
     long start = PageFormat.unit(place) * unitBytes;
     long room = Math.min((long) PageFormat.units(place) * unitBytes, bytes.get() - start);

@@ -21,6 +21,8 @@ final class JsonFile {
   private final FileSystem files;
   private final String directory;
   private final ReentrantLock lock = new ReentrantLock();
+
+  /// The sequence number of the content in the file. An older content never replaces it.
   private long saved;
 
   JsonFile(FileSystem files, String directory) {

@@ -33,6 +33,8 @@ final class JsonReader {
   private final String file;
   private final byte[] text;
   private final JsonParser json;
+
+  /// The mark in the file, once it is read.
   private long mark;
 
   JsonReader(String file, Bytes content) {

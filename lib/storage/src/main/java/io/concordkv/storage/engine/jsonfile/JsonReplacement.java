@@ -11,9 +11,17 @@ import org.jspecify.annotations.Nullable;
 final class JsonReplacement implements Replacement {
   private final JsonEngine engine;
   private final MemoryEngine content;
+
+  /// The last added key, or null before the first one.
   private @Nullable Bytes last;
+
+  /// The size of the added pairs as JSON.
   private long bytes;
+
+  /// Whether all pairs have been added.
   private boolean sealed;
+
+  /// Whether the content was installed or abandoned.
   private boolean over;
 
   JsonReplacement(JsonEngine engine) {

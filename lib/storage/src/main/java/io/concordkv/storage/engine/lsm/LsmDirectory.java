@@ -26,7 +26,8 @@ public final class LsmDirectory {
     return () -> new LsmEngine(env, options, found);
   }
 
-  /// As [LsmEngine#openDeterministic], with an [eager][TableFileCache#eager] cache of files.
+  /// Opens a [deterministic][LsmEngine#openDeterministic] engine with an
+  /// [eager][TableFileCache#eager] cache of files.
   public static LsmEngine open(Env env, String directory, LsmOptions options) {
     var cache = options.cache();
     var caches =

@@ -121,8 +121,9 @@ public final class LsmEngine implements Engine, ResizableEngine, IngestingEngine
     return new LsmEngine(env, options, LsmRecovery.of(env, directory, options, false));
   }
 
-  /// As [#open], but the files depend only on the writes, the options and the flush points, the
-  /// calls of [#rotateMemtable()]. Replicas with the same input have the same files, byte for byte.
+  /// Opens or creates an engine whose files depend only on the writes, the options and the flush
+  /// points, the calls of [#rotateMemtable()]. Replicas with the same input have the same files,
+  /// byte for byte.
   ///
   /// A [#flush()], a [#sync()] with unsaved writes, replaced or ingested content, and damage end
   /// this: the files then differ ([#isDeterministic()] is false) until
@@ -159,7 +160,8 @@ public final class LsmEngine implements Engine, ResizableEngine, IngestingEngine
     rotateMemtable(ReclaimPlan.NONE);
   }
 
-  /// As [#rotateMemtable()]. The merges of `plan` take effect with the flush of this memtable.
+  /// [Ends a flush interval][#rotateMemtable()]. The merges of `plan` take effect with the flush of
+  /// this memtable.
   public void rotateMemtable(ReclaimPlan plan) {
     Check.that(store.ids().areDeterministic(), "only a deterministic engine has flush intervals");
     Check.that(incoming.isIdle(), "no flush interval ends during a replacement or an ingestion");
@@ -260,8 +262,8 @@ public final class LsmEngine implements Engine, ResizableEngine, IngestingEngine
     return new FileReplacement(store, live.levels(), live::release);
   }
 
-  /// As [#replaceWith(Replacement, long, Runnable)]. Afterwards the files are the same as those of
-  /// the sender.
+  /// Replaces the complete content by received files, durably and atomically. Afterwards the files
+  /// are the same as those of the sender.
   public void replaceWith(FileReplacement replacement, Runnable done) {
     var placed = replacement.take();
     long next = replacement.nextFile();

@@ -13,7 +13,8 @@ import java.util.List;
 
 /// The state of an engine in its directory: recovered, or new.
 record LsmRecovery(TableStore store, Manifest manifest, Levels levels) {
-  /// As [#of], but writes nothing until the engine has its first table ([Manifest#openDeferred]).
+  /// Opens the manifest and the tables, but writes nothing until the engine has its first table
+  /// ([Manifest#openDeferred]).
   static LsmRecovery deferred(
       Env env, String directory, LsmOptions options, TableCaches caches, boolean deterministic) {
     var manifest = Manifest.openDeferred(env.files(), directory);

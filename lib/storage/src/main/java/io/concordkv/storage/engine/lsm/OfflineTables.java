@@ -93,8 +93,8 @@ final class OfflineTables {
     return -1;
   }
 
-  /// As [io.concordkv.storage.engine.EngineProvider#checkCopy]. A table and a value file can be
-  /// checked without the manifest.
+  /// Checks one copied file by its own checksums, and reports damage to `findings`. A table and a
+  /// value file can be checked without the manifest.
   static void checkCopy(FileSystem files, String directory, String name, Findings findings) {
     try {
       if (TableFormat.id(name) >= 0) {

@@ -207,7 +207,7 @@ public final class MemoryEngine implements Engine, VersionedEngine {
     return new EngineSizes(content.bytes(), 0, 0);
   }
 
-  /// As [MemoryContent#validate()].
+  /// Checks the invariants of the content. Reads all data; for tests and diagnosis.
   public void validate() {
     content.validate();
   }

@@ -161,7 +161,8 @@ public final class PairFile {
     return pairs;
   }
 
-  /// As [#read], but skips damage. Stops at a block with an unreliable length.
+  /// Passes the readable pairs to `each` in ascending order, and skips damage. Stops at a block
+  /// with an unreliable length.
   static long rescue(
       FileSystem files, String directory, Findings findings, BiConsumer<Bytes, Bytes> each) {
     var path = directory + "/" + NAME;

@@ -77,7 +77,8 @@ public final class Memtable {
     return bytes;
   }
 
-  /// As [VersionedMap#put].
+  /// Adds a version of `key` at `sequence`, which must not be below that of any earlier write. A
+  /// null `value` deletes.
   public void put(Bytes key, @Nullable Bytes value, long sequence) {
     long hash = BloomFilter.hash(key);
     map.put(key, hash, value, sequence);
@@ -124,7 +125,8 @@ public final class Memtable {
     this.mark = mark;
   }
 
-  /// As [VersionedMap#find]; `hash` is [BloomFilter#hash] of the key.
+  /// The version of `key` visible at `sequence`, or null if there is none. `hash` is
+  /// [BloomFilter#hash] of the key.
   public @Nullable KeyVersion find(Bytes key, long hash, long sequence) {
     var seen = layers;
     var single = findSingle(key, hash, sequence);
@@ -140,7 +142,7 @@ public final class Memtable {
     return (all[word(all, hash)] & bits) == bits ? map.find(key, hash, sequence) : null;
   }
 
-  /// As [#find(Bytes, long, long)], for a reader that sees the deleted ranges `seen`.
+  /// The version of `key` visible at `sequence`, for a reader that sees the deleted ranges `seen`.
   public @Nullable KeyVersion find(Bytes key, long hash, long sequence, MemtableRanges seen) {
     var version = find(key, hash, sequence);
     long deleted = seen.isEmpty() ? 0 : seen.sequenceAt(key);
@@ -149,7 +151,7 @@ public final class Memtable {
         : new KeyVersion(deleted, null);
   }
 
-  /// As [VersionedMap#walk].
+  /// A walk over the keys visible at `sequence`, including deleted ones.
   public SortedRun walk(long sequence) {
     return layered(sequence);
   }
@@ -158,12 +160,13 @@ public final class Memtable {
     return layers.over(map.walk(sequence), sequence);
   }
 
-  /// As [#walk(long)], for a reader that sees the deleted ranges `seen`.
+  /// A walk over the keys visible at `sequence`, for a reader that sees the deleted ranges `seen`.
   public SortedRun run(long sequence, MemtableRanges seen) {
     return seen.isEmpty() ? layered(sequence) : new RangedRun(layered(sequence), seen, true);
   }
 
-  /// As [#run], but a key in a deleted range is a tombstone, which scans can learn to skip.
+  /// A walk in which each key in a deleted range of `seen` is a tombstone, which scans can learn to
+  /// skip.
   public SortedRun runWithTombstones(long sequence, MemtableRanges seen) {
     return seen.isEmpty() ? layered(sequence) : new RangedRun(layered(sequence), seen, false);
   }

@@ -197,12 +197,12 @@ public final class MergingIterator {
     return heap[0].run.value();
   }
 
-  /// As [SortedRun#deletes()].
+  /// Whether the current entry is a tombstone.
   public boolean deletes() {
     return (showsDeleted && deletedAbove(heap[0]) != null) || heap[0].run.deletes();
   }
 
-  /// As [SortedRun#reference()].
+  /// The location of the current value if it is separated, and otherwise null.
   public @Nullable ValueReference reference() {
     return heap[0].run.reference();
   }

@@ -55,6 +55,8 @@ public final class TombstoneCache {
   /// The empty ranges of one view. Internal to the engines.
   public final class Snapshot {
     private final long seen = version;
+
+    /// The ranges that scans have found empty.
     private volatile KeyGaps known = empty;
 
     private Snapshot() {}

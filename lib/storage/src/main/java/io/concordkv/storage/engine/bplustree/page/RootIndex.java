@@ -33,7 +33,7 @@ public final class RootIndex {
     }
   }
 
-  /// As [TreePage#childFor].
+  /// The index of the root's child for `key`.
   public int childFor(Bytes key) {
     int side = KeyPrefix.compareStart(common, key);
     if (side != 0) {

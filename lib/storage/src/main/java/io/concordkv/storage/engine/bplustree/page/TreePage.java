@@ -173,7 +173,8 @@ public final class TreePage {
     return low + passed;
   }
 
-  /// As [#find], among the keys from `first` on with the same head.
+  /// Searches the keys from `first` on that have the same head. Returns the index of the key, or
+  /// `-(i + 1)` if its place is `i`.
   private int findBehindHead(int first, long head, byte[] array, int from, int length) {
     int low = first;
     int high = first + 1;

@@ -167,7 +167,7 @@ public final class Block {
     return low;
   }
 
-  /// As [#search], from the entry `first` on: the first with the signature of the key, while
+  /// [Searches][#search] from the entry `first` on: the first with the signature of the key, while
   /// earlier ones are lower. So the key shares with the previous entry exactly what entry `first`
   /// shares with it. It may also begin at a whole key that is not above the wanted one.
   private int searchFrom(int first, byte[] array, int from, int length) {

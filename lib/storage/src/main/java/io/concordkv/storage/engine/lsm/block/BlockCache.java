@@ -147,6 +147,8 @@ public final class BlockCache {
     final long offset;
     final Block block;
     final int hash;
+
+    /// The next entry in the same bucket, or null at its end.
     volatile @Nullable Entry chain;
 
     /// The link to this block and its index. Guarded by the lock of the shard.
@@ -183,11 +185,23 @@ public final class BlockCache {
   private static final class Shard {
     private final ReentrantLock lock = new ReentrantLock();
     private final CacheAdmission admission = new CacheAdmission();
+
+    /// The size limit of this shard in bytes.
     private volatile long limit;
+
+    /// The hash table, with the first entry of each chain. Readers use it without the lock.
     private volatile AtomicReferenceArray<@Nullable Entry> buckets;
+
+    /// The entries in the order in which the hand visits them.
     private @Nullable Entry[] ring = new Entry[64];
+
+    /// The number of entries, which fill the start of [#ring].
     private int count;
+
+    /// The index in [#ring] of the next candidate for eviction.
     private int hand;
+
+    /// The size of all entries of this shard.
     private volatile long bytes;
 
     Shard(long limit) {

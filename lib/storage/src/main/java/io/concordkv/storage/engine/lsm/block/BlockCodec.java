@@ -75,7 +75,8 @@ public final class BlockCodec {
     return block.sharedArray() == stored ? block.toArray() : block.sharedArray();
   }
 
-  /// As [#unpack], but an uncompressed block is a slice of `stored`, and takes its ownership.
+  /// The decoded block, or null if it is damaged. An uncompressed block is a slice of `stored`, and
+  /// takes its ownership.
   public static @Nullable Bytes unpackShared(byte[] stored, long table, long position) {
     int body = stored.length - TRAILER_BYTES;
     if (body < 0) {

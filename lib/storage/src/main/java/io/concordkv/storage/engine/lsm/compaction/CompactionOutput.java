@@ -66,7 +66,7 @@ public final class CompactionOutput {
     values.add(tableOf(key), key, value);
   }
 
-  /// As [#add], for a value that stays in its value file.
+  /// Adds an entry whose value stays in its value file. Keys ascend.
   void pass(Bytes key, ValueReference value) {
     values.pass(tableOf(key), key, value);
   }

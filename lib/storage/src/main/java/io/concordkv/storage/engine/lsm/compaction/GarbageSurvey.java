@@ -40,7 +40,7 @@ public final class GarbageSurvey {
   }
 
   /// @param plan the next merges; none if a flush has to come first
-  /// @param bytes the garbage that this plan and later ones can free; 0: nothing is due
+  /// @param bytes the garbage that this plan and later ones can free, or 0 if nothing is due
   public record Finding(ReclaimPlan plan, long bytes) {
     public static final Finding NOTHING = new Finding(ReclaimPlan.NONE, 0);
   }

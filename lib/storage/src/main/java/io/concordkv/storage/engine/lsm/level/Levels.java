@@ -123,7 +123,8 @@ public final class Levels {
     return levels.stream().flatMap(List::stream).toList();
   }
 
-  /// As [Table#get].
+  /// The value of `key` in the newest table that has the key, or null if none has it.
+  /// [Table#isDeleted] recognizes the result for a deleted key.
   public @Nullable Bytes get(Bytes key, long hash) {
     var first = levels.get(0);
     for (int i = 0; i < first.size(); i++) {

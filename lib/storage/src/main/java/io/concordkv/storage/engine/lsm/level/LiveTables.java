@@ -102,7 +102,7 @@ public final class LiveTables {
     env.workers().run(Workers.Lane.BACKGROUND, work, env.loop(), then);
   }
 
-  /// As [#runSteps], once this engine has a slot to flush.
+  /// Runs the steps of a flush on a worker, once this engine has a slot to flush.
   public <T> void runFlush(Supplier<Optional<T>> step, Consumer<T> then) {
     var slots = store.caches().flushes();
     slots.acquire(() ->

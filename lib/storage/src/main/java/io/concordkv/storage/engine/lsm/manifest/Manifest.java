@@ -84,10 +84,10 @@ public final class Manifest implements AutoCloseable {
     return manifest;
   }
 
-  /// As [#open], for a process with thousands of engines, most of which get no table for a long
-  /// time. Writes nothing if the content is certainly durable, or if there is none; then not even
-  /// the directory has to exist. Call [#begin()] before any file is created in the directory. The
-  /// file is open only during an edit.
+  /// Opens the manifest in a process with thousands of engines, most of which get no table for a
+  /// long time. Writes nothing if the content is certainly durable, or if there is none; then not
+  /// even the directory has to exist. Call [#begin()] before any file is created in the directory.
+  /// The file is open only during an edit.
   public static Manifest openDeferred(FileSystem files, String directory) {
     var manifest = readDeferred(files, directory);
     manifest.keptOpen = false;

@@ -32,7 +32,7 @@ final class ManifestFile {
   private static final int EDIT = 1;
   private static final int CONFIRMATION = 2;
 
-  /// An edit with table parts, which older versions refuse.
+  /// The kind of an edit whose tables have tagged parts.
   private static final int EDIT_WITH_PARTS = 3;
 
   private static final String PREFIX = "manifest-";

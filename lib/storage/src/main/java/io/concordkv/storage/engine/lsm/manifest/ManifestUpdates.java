@@ -16,7 +16,11 @@ public final class ManifestUpdates {
     final Supplier<@Nullable ManifestEdit> prepare;
     final Runnable effect;
     private final ReentrantLock lock = new ReentrantLock();
+
+    /// The edit, or null until it is prepared.
     private @Nullable ManifestEdit edit;
+
+    /// Whether the edit is synced in the manifest.
     private boolean durable;
 
     Commit(Supplier<@Nullable ManifestEdit> prepare, Runnable effect) {

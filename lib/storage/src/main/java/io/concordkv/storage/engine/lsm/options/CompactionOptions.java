@@ -14,7 +14,7 @@ import java.util.List;
 /// @param level1Bytes for `leveled`: the size limit of level 1. Each further level may hold
 ///   `levelFactor` times as much
 /// @param tombstoneDensity the number of tombstones among [TableInfo#DENSITY_WINDOW] successive
-///   entries that triggers a compaction of the table; 0: never
+///   entries that triggers a compaction of the table. 0 turns these compactions off
 /// @param maxConcurrent the number of concurrent compactions, plus one of level 0
 public record CompactionOptions(
     boolean tiered,

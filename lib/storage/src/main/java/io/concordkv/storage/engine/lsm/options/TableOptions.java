@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// @param bytes the size at which a compaction starts a new table
 /// @param blockBytes the approximate size of a data block, the unit of reads and checksums
 /// @param indexBlockBytes the approximate size of an index block
-/// @param bloomBitsPerKey 0: no filters
+/// @param bloomBitsPerKey the size of the Bloom filters by level, or 0 for a level without filters
 /// @param compression for data blocks
-/// @param prefixes null: no prefix filters
+/// @param prefixes selects the prefixes for prefix filters, or is null if there are none
 public record TableOptions(
     long bytes,
     int blockBytes,

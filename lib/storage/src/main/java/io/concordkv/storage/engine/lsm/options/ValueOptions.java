@@ -13,7 +13,7 @@ import java.util.Locale;
 /// The default limit is 4 KiB, one page. Reading such a value costs one extra read, no more than
 /// its block would, and saves moving it. Much smaller values would slow down scans.
 ///
-/// @param separateFrom the size from which values are separated; 0: none
+/// @param separateFrom the size from which values are separated, or 0 to separate none
 /// @param fileBytes the size at which a new value file starts
 /// @param livePercent compactions move the live values of a file whose used share is lower
 /// @param compression for separated values

@@ -73,14 +73,13 @@ public final class Table {
     return table;
   }
 
-  /// As [#open(FileSystem, String, TableInfo, BlockCache, TableFileCache, ValueFiles)], with a file
-  /// cache of its own.
+  /// Creates the table that `info` describes, with a file cache of its own.
   public static Table open(
       FileSystem files, String directory, TableInfo info, BlockCache cache, ValueFiles values) {
     return open(files, directory, info, cache, new TableFileCache(1), values);
   }
 
-  /// As [#open(FileSystem, String, TableInfo, BlockCache, ValueFiles)], for a single table.
+  /// Creates the table that `info` describes, with a file cache and value files of its own.
   public static Table open(FileSystem files, String directory, TableInfo info, BlockCache cache) {
     return open(files, directory, info, cache, new ValueFiles(files, directory));
   }
@@ -328,7 +327,7 @@ public final class Table {
     return run(caching, KeyRange.ALL);
   }
 
-  /// As [#run(boolean)], for keys in `range` only. Others may be missing.
+  /// A cursor over the keys in `range`. Other keys may be missing.
   public TableRun run(boolean caching, KeyRange range) {
     return new TableRun(this, caching, range);
   }

@@ -100,13 +100,14 @@ final class TableBlocks {
     return mayContain(filter, hash);
   }
 
-  /// As [#mayHave], but true if the filter is not in memory.
+  /// False only if the filter is in memory, and excludes all keys with this hash.
   boolean mightHave(long hash) {
     var filter = links.get(FILTER);
     return filter == null || mayContain(filter, hash);
   }
 
-  /// As [#mayHave] for a prefix. Only for tables with a prefix filter.
+  /// False only if the table has no key whose prefix has this hash. Only for tables with a prefix
+  /// filter.
   boolean mayHavePrefix(long hash) {
     var filter = links.get(PREFIXES);
     if (filter == null) {
@@ -236,7 +237,8 @@ final class TableBlocks {
     return load(file, size, handle, stored -> BlockCodec.unpack(stored, id, handle.offset()));
   }
 
-  /// As [#load(StoredFile, long, long, BlockHandle)], without a copy of an uncompressed value.
+  /// Loads a block of the value file `id`, and checks its checksum. An uncompressed value is not
+  /// copied.
   static Bytes loadValue(StoredFile file, long id, long size, BlockHandle handle) {
     return load(file, size, handle, stored -> BlockCodec.unpackShared(stored, id, handle.offset()));
   }

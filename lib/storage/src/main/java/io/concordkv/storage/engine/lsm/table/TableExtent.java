@@ -16,7 +16,7 @@ public enum TableExtent {
   /// The last range tombstone has no end.
   ENDLESS(3),
 
-  /// Not recorded, as in manifests of old versions. Never written.
+  /// The extent of a table whose manifest edit was stored without it. Never written.
   UNKNOWN(-1);
 
   /// The code in the manifest.

@@ -41,7 +41,7 @@ final class TableFile {
     }
   }
 
-  /// As [TableFileCache#openAhead].
+  /// Opens the file without a read, if its cache is [eager][TableFileCache#eager] and has room.
   void openAhead() {
     all.openAhead(this);
   }

@@ -26,10 +26,10 @@ public final class TableWriter {
   ///
   /// @param blockBytes the size at which a data block ends
   /// @param indexBlockBytes the approximate size of index blocks. A larger index gets a top level
-  /// @param bloomBitsPerKey 0: no filter
+  /// @param bloomBitsPerKey the size of the Bloom filter, or 0 for a table without one
   /// @param compression for data blocks, if it saves an eighth
-  /// @param prefixes null: no prefix filter. It has as many bits for a prefix as the filter for a
-  ///   key
+  /// @param prefixes selects the prefixes for the prefix filter, or is null if there is none. That
+  ///   filter has as many bits for a prefix as the other has for a key
   public record Settings(
       int blockBytes,
       int indexBlockBytes,
@@ -211,13 +211,15 @@ public final class TableWriter {
     return finish(mark, DeletedRanges.NONE);
   }
 
-  /// As [#finish(long, DeletedRanges, Map)], for a table without value files.
+  /// [Completes][#finish(long, DeletedRanges, Map)] a table that has range tombstones and no value
+  /// files.
   public TableInfo finish(long mark, DeletedRanges ranges) {
     return finish(mark, ranges, new TreeMap<>());
   }
 
-  /// As [#finish(long)], with range tombstones. Then the table may have no keys. They do not apply
-  /// to entries of the table itself, so the caller leaves out entries that they delete.
+  /// [Completes][#finish(long)] a table with range tombstones. Then the table may have no keys.
+  /// They do not apply to entries of the table itself, so the caller leaves out entries that they
+  /// delete.
   ///
   /// @param fileBytes the size of each referenced value file, by id
   public TableInfo finish(long mark, DeletedRanges ranges, Map<Long, Long> fileBytes) {

@@ -98,7 +98,11 @@ public final class ValueFile {
   /// Reads and checks all values.
   public static final class Walk {
     private final ValueFile file;
+
+    /// The blocks of the file, or null until the first step has listed them.
     private @Nullable List<ValueReference> references;
+
+    /// The number of checked blocks.
     private int checked;
 
     private Walk(ValueFile file) {
