@@ -109,7 +109,33 @@ def test_a_new_connection_is_checked_again(do, server, relay, stop_later, name):
     do("put", client, "k", 1)
     relay.lead_to(etcd.endpoint)
     eventually(lambda: "has no keyspaces" in do.failure("get", client, "k").message)
+    etcd.served.clear()  # gRPC can move a call to a new connection while the old one ends.
+    assert "has no keyspaces" in do.failure("put", client, "k", 2).message
     assert etcd.served == []
+
+
+@pytest.mark.parametrize("call", [("get", "k"), ("put", "k", 1), ("delete_range", "k")], ids=lambda call: call[0])
+def test_the_response_of_an_etcd_is_no_success(do, stop_later, call):
+    """A proxy leads the checks to a member, and all other calls to an etcd."""
+    served = []
+
+    def answers(method, requests, context):
+        next(requests, b"")
+        if method.startswith("/concordkv."):
+            context.abort(grpc.StatusCode.UNIMPLEMENTED, "unknown service")
+        elif method.endswith(("/Check", "/Status")):
+            context.send_initial_metadata([("concord-history", "1")])
+        else:
+            served.append(method)
+        yield plain_answer(method)
+
+    client = do.open(stop_later(ScriptedMember(answers)).endpoint, keyspace="staging", timeout=2000)
+
+    def names_the_cause():
+        return "has no keyspaces" in do.failure(call[0], client, *call[1:]).message
+
+    eventually(names_the_cause)
+    assert served
 
 
 @only_concordkv
@@ -124,7 +150,6 @@ def test_a_running_watch_outlasts_an_endpoint_without_keyspaces(do, server, rela
     keyspace.put("k", 2)
     relay.lead_to(server.endpoint)
     assert do("next", watch, LONG) == ["put:k=2"]
-    assert etcd.served == []
 
 
 @only_concordkv

@@ -36,6 +36,9 @@ std::shared_ptr<HealthCheck> Member::check(const Options& options, const std::sh
   }
   shared = std::make_shared<HealthCheck>();
   shared->done->forward_to(signal);
+  if (!connections_->connected()) {
+    distrust();  // the new connection may reach another server
+  }
   connections_->retry_now();
   shared->call = connections_->call(health_method.path, grpc::health::v1::HealthCheckRequest::default_instance(),
                                     grpc::health::v1::HealthCheckResponse::default_instance(),
@@ -52,7 +55,7 @@ Member::Identity Member::identity() const {
 
 void Member::identify(const Status& check) {
   const std::scoped_lock lock(mutex_);
-  identity_ = {check.member.value_or(0), check.generation, check.datacenter};
+  identity_ = {check.member.value_or(0), check.generation, check.datacenter, !check.history.empty()};
 }
 
 void Member::avoid() {

@@ -100,6 +100,8 @@ class Member : public std::enable_shared_from_this<Member> {
     std::uint64_t id = 0;
     std::int64_t generation = 0;
     std::string datacenter = {};
+    /// Whether the response had the header `concord-history`.
+    bool has_history = false;
   };
 
   Member(Endpoint endpoint, const Dialing& dialing)
@@ -125,6 +127,8 @@ class Member : public std::enable_shared_from_this<Member> {
   [[nodiscard]] bool fresh() const;
   /// Call it after each answer of a member that can serve.
   void served() noexcept { served_.store(Clock::now().time_since_epoch().count(), std::memory_order_relaxed); }
+  /// Has the member checked before its next call.
+  void distrust() noexcept { served_.store(0, std::memory_order_relaxed); }
 
   [[nodiscard]] Identity identity() const;
   void identify(const Status& check);
@@ -184,6 +188,10 @@ class Core {
   void note_answer(bool from_shards) noexcept;
   /// Whether a response has had a header of ConcordKV, which etcd never sends.
   [[nodiscard]] bool is_concordkv() const noexcept { return concordkv_; }
+  /// Whether calls select a keyspace other than `default`. An etcd would ignore that selection.
+  [[nodiscard]] bool needs_keyspaces() const noexcept {
+    return !options_.keyspace.empty() && options_.keyspace != "default";
+  }
   /// Whether transactions in an unsharded keyspace commit with `Store`. It asks a member if none has responded yet.
   Result<bool> has_store(const Limit& limit);
   /// Lets transactions commit with `Txn` for a while, because etcd or an older member has rejected `Store`.

@@ -22,17 +22,16 @@ void MemberSearch::begin(Check& check) {
 
 void MemberSearch::collect(Check& check, TimePoint now) {
   Status status = check.running->call->status();
+  // An etcd sends none of these headers. A cluster has no history in its first moments.
+  const bool has_keyspaces = status.named || !status.history.empty() || status.member || status.leader;
+  if (core_.needs_keyspaces() && status.answered && !has_keyspaces) {
+    status = no_keyspaces();
+  }
   if (status.code == Code::ok) {
     check.member->identify(status);
     core_.note_headers(status);
   }
-  // An etcd would ignore the keyspace, and sends none of these headers. A cluster has no history in its first moments.
-  const bool has_keyspaces = status.named || !status.history.empty() || status.member || status.leader;
-  const auto& keyspace = core_.options().keyspace;
-  if (!keyspace.empty() && keyspace != "default" && status.answered && !has_keyspaces) {
-    status = {.code = Code::unavailable,
-              .text = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"};
-  } else if (core_.is_outdated(status.generation)) {
+  if (core_.is_outdated(status.generation)) {
     status = {.code = Code::unavailable, .text = "another cluster has become the primary"};
   }
   const auto begun = std::exchange(check.running, nullptr)->begun;

@@ -498,6 +498,11 @@ Status no_free_stream() {
   return {.code = Code::unavailable, .text = "the connection has no free stream", .unsent = true};
 }
 
+Status no_keyspaces() {
+  return {.code = Code::unavailable,
+          .text = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"};
+}
+
 std::shared_ptr<Pollers> start_pollers(int connections) {
   return std::make_shared<Pollers>(static_cast<std::size_t>(connections));
 }

@@ -71,6 +71,8 @@ struct Status {
 
 /// The status of a request that has waited in vain for a stream.
 Status no_free_stream();
+/// The status of a call at a server that ignores the selection of a keyspace.
+Status no_keyspaces();
 
 struct Headers {
   /// The member must refuse the call while it knows no leader.

@@ -110,6 +110,9 @@ type trace struct {
 	answered atomic.Bool // the server has sent headers
 	refused  atomic.Bool // the stream of a keyed write has ended with REFUSED_STREAM
 
+	// hasHistory tells whether the last response has had the header concord-history.
+	hasHistory atomic.Bool
+
 	// name and limit are the trailers concord-error and concord-limit.
 	name, limit atomic.Pointer[string]
 
@@ -189,6 +192,7 @@ func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	case *stats.OutPayload:
 		t.sent.Store(true)
 	case *stats.InHeader:
+		t.hasHistory.Store(event.Header["concord-history"] != nil)
 		if leader, found := idIn(event.Header, "concord-leader"); found {
 			t.leader.Store(&leader)
 		}
@@ -228,7 +232,7 @@ func (h traceHandler) HandleConn(_ context.Context, event stats.ConnStats) {
 // failFast ends a routed request at once if its member has no connection, so that it can move on. The
 // methods of clientv3 would wait for a connection until their time is over. It also recognizes the failures
 // of HTTP/2 and of proxies which prove that no member has processed the request.
-func failFast(
+func (h traceHandler) failFast(
 	ctx context.Context, method string, request, answer any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption,
 ) error {
@@ -242,6 +246,9 @@ func failFast(
 	case lacksStatus(err):
 		t.answered.Store(false) // as after a lost connection
 		err = errNoStatus
+	case err == nil && h.ignoredKeyspace(method, t):
+		t.answered.Store(false)
+		err = status.Error(codes.Unavailable, errNoKeyspaces.Error())
 	case err == nil || t.answered.Load():
 	case t.refused.Load():
 		t.sent.Store(true)
@@ -255,6 +262,13 @@ func failFast(
 	}
 	t.status.Store(status.Convert(err))
 	return err
+}
+
+// ignoredKeyspace tells whether an etcd has served a request for the keys of a keyspace. gRPC can replace the
+// connection between a check and a request, and a proxy can lead both to different servers.
+func (h traceHandler) ignoredKeyspace(method string, t *trace) bool {
+	return !t.hasHistory.Load() && h.member.hasHistory.Load() && h.client.cfg.needsKeyspaces() &&
+		strings.HasPrefix(method, "/etcdserverpb.KV/")
 }
 
 // verdict is the consequence of an attempt.
@@ -309,10 +323,10 @@ func call[T any](
 		doubt     bool // whether an attempt without a clear answer may have changed the store
 
 		responses = map[*member]error{} // the last error that each member has sent
-		down      attempt[T]            // the last one that named an unavailable shard
+		down      attempt[T]            // the last one that named an unavailable shard, or came from an etcd
 	)
 	fail := func() (T, error) {
-		// The end of the retries says less than the shard that has caused them.
+		// The end of the retries says less than their cause.
 		if down.err != nil && (ctx.Err() != nil || temporary(last.err)) {
 			last = down
 		}
@@ -362,6 +376,9 @@ func call[T any](
 			if namesShard(last.err) {
 				down = last
 			}
+		}
+		if last.verdict == repeat && plain(last.err) == errNoKeyspaces.Error() {
+			down = last
 		}
 		overloaded := isNamed(last.err, "TOO_MANY_REQUESTS")
 		hopeless := false

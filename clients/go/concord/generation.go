@@ -31,6 +31,7 @@ func (c *Client) checkGeneration(ctx context.Context, m *member) error {
 	if c.cfg.needsKeyspaces() && !own && t.name.Load() == nil {
 		return errNoKeyspaces
 	}
+	m.hasHistory.Store(headers["concord-history"] != nil)
 	var generation int64
 	if values := headers.Get("concord-generation"); len(values) > 0 {
 		generation, _ = strconv.ParseInt(values[0], 10, 64)

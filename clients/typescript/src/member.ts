@@ -154,9 +154,14 @@ export class Member {
       const options = { deadline: Date.now() + millis };
       this.#start(millis, signal, () => {
         const { path, decode, body, headers } = request.atStart?.() ?? request;
+        let hasHistory = false;
         const done = (error: grpc.ServiceError | null, answer?: A) => {
           if (error?.details === REFUSED && isExcludedByGoaway(call)) error.details = EXCLUDED;
           if (error) return reject(this.failure(error));
+          // gRPC can replace the connection between a check and a call, and a proxy can lead both to different servers.
+          if (this.#needsKeyspaces && this.hasStore && !hasHistory && path.startsWith("/etcdserverpb.KV/")) {
+            return reject(this.#unusable(NO_KEYSPACES));
+          }
           this.served();
           resolve(answer as A);
         };
@@ -164,6 +169,7 @@ export class Member {
         return call.on("metadata", (received) => {
           const own = headers["concord-keyspace"] === this.selection["concord-keyspace"];
           if (own && received.get("concord-member").length > 0) this.sharded = true;
+          hasHistory = historyOf(received) !== "";
           onHeaders?.(received);
         });
       }).catch(reject);
@@ -265,7 +271,10 @@ export class Member {
   }
 
   async #ask(connections = MAX_CHECK_CONNECTIONS): Promise<RejectedError | undefined> {
-    if (this.#client.getChannel().getConnectivityState(true) === grpc.connectivityState.TRANSIENT_FAILURE) {
+    const state = this.#client.getChannel().getConnectivityState(true);
+    // A new connection may reach another server.
+    if (state !== grpc.connectivityState.READY) this.#freshUntil = 0;
+    if (state === grpc.connectivityState.TRANSIENT_FAILURE) {
       // Until its next attempt to connect, gRPC repeats the last failure.
       await new Promise((done) => this.#client.waitForReady(Date.now() + 1.3 * RECONNECT_MILLIS, done));
     }
@@ -276,12 +285,13 @@ export class Member {
     let refusal: RejectedError | undefined;
     try {
       await this.unary(request, CHECK_MILLIS, this.closed, (answer) => {
+        hasKeyspaces = OWN_HEADERS.some((name) => answer.get(name).length > 0);
+        if (this.#needsKeyspaces && !hasKeyspaces) return;
         this.sharded = answer.get("concord-member").length > 0;
         this.hasStore = historyOf(answer) !== "";
         this.id = idIn(answer, "concord-member") ?? 0n;
         this.generation = answer.get("concord-generation").join();
         outdated = this.outdated;
-        hasKeyspaces = OWN_HEADERS.some((name) => answer.get(name).length > 0);
         this.datacenter = answer.get("concord-datacenter-bin").join();
       });
     } catch (error) {
@@ -292,10 +302,13 @@ export class Member {
       // Any other refusal is an answer, such as that of a proxy without the health service.
       if (isNamed(error, "NO_LEADER")) refusal = error;
     }
-    // An etcd would ignore the selection.
-    const needsKeyspaces = (this.selection["concord-keyspace"] || "default") !== "default";
-    if (needsKeyspaces && !hasKeyspaces) return this.#unusable(NO_KEYSPACES);
+    if (this.#needsKeyspaces && !hasKeyspaces) return this.#unusable(NO_KEYSPACES);
     return refusal ?? (outdated ? this.#unusable("another cluster has become the primary") : undefined);
+  }
+
+  /** Whether calls select a keyspace other than `default`. An etcd would ignore that selection. */
+  get #needsKeyspaces(): boolean {
+    return (this.selection["concord-keyspace"] || "default") !== "default";
   }
 
   #unusable(reason: string): RejectedError {

@@ -110,6 +110,10 @@ class Member:
         call = await self.start(method, request, headers, deadline, single=True)
         if not call.answers:
             raise RejectedError("the call ended without a response", StatusCode.INTERNAL, self.endpoint.text)
+        # A proxy can lead the check and the call to different servers.
+        for_keyspace = self._needs_keyspaces and method.path.startswith("/etcdserverpb.KV/")
+        if for_keyspace and self.has_store and "concord-history" not in call.headers:
+            raise self.failed(RejectedError(NO_KEYSPACES, StatusCode.UNAVAILABLE, self.endpoint.text))
         if method is not Health.Check:
             self.served()
         if "concord-member" in call.headers and all(each in self._selection for each in headers if each[0] == KEYSPACE):

@@ -296,6 +296,10 @@ final class CallAttempt<Q, A> {
       if (value == null) {
         onError(Status.INTERNAL.withDescription("the response is missing").asRuntimeException());
         return;
+      } else if (member.hasIgnoredKeyspace(method, trace)) {
+        member.distrust();
+        onError(Status.UNAVAILABLE.withDescription(MemberConnection.NO_KEYSPACES).asException());
+        return;
       }
       member.served();
       calls.hedges().succeeded();

@@ -8,6 +8,7 @@ import io.concordkv.client.internal.failure.TransportRefusals;
 import io.concordkv.client.internal.site.NearestSite;
 import io.concordkv.client.internal.site.PrimaryGenerations;
 import io.concordkv.client.internal.watch.SharedWatches;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
@@ -68,9 +69,6 @@ final class MemberConnection {
   static {
     NEEDS_LEADER.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
   }
-
-  private static final Metadata.Key<String> HISTORY =
-      Metadata.Key.of("concord-history", Metadata.ASCII_STRING_MARSHALLER);
 
   /// Headers that etcd never sends. A cluster has no history in its first moments.
   private static final Set<String> OWN_HEADERS =
@@ -148,7 +146,7 @@ final class MemberConnection {
   boolean hasStore() {
     var headers = checkedHeaders;
     return headers != null
-        && headers.containsKey(HISTORY)
+        && headers.containsKey(CallTrace.HISTORY)
         && System.nanoTime() - txnUntilNanos >= 0;
   }
 
@@ -216,6 +214,22 @@ final class MemberConnection {
   boolean fresh() {
     return System.nanoTime() - servedNanos < FRESH_NANOS
         && channel.getState(false) == ConnectivityState.READY;
+  }
+
+  /// Whether an etcd has served a call for the keys of a keyspace. gRPC can replace the connection
+  /// between a check and a call, and a proxy can lead both to different servers.
+  boolean hasIgnoredKeyspace(MethodDescriptor<?, ?> method, CallTrace trace) {
+    var checked = checkedHeaders;
+    return needsKeyspaces
+        && !trace.hasHistory()
+        && checked != null
+        && checked.containsKey(CallTrace.HISTORY)
+        && KVGrpc.SERVICE_NAME.equals(method.getServiceName());
+  }
+
+  /// Has the member checked before its next call.
+  void distrust() {
+    servedNanos = System.nanoTime() - FRESH_NANOS;
   }
 
   /// Call it after each response of a member that can serve.
@@ -296,6 +310,10 @@ final class MemberConnection {
       channel.enterIdle();
     }
     boolean connected = channel.getState(true) == ConnectivityState.READY;
+    if (!connected) {
+      // The new connection may reach another server.
+      distrust();
+    }
     boolean queued = slots.isFull();
     var trace = new CallTrace();
     var options =

@@ -7,9 +7,14 @@ import io.grpc.Metadata;
 /// What gRPC did with one call: whether the request was handed to a live connection, and whether
 /// the other end responded. A write may be repeated only while [#sent] is false.
 public final class CallTrace extends ClientStreamTracer {
+  /// The header that names the history of a keyspace. An etcd never sends it.
+  public static final Metadata.Key<String> HISTORY =
+      Metadata.Key.of("concord-history", Metadata.ASCII_STRING_MARSHALLER);
+
   private volatile boolean sent;
   private volatile boolean answered;
   private volatile boolean ended;
+  private volatile boolean hasHistory;
 
   /// Returns `options` for a call that this trace follows.
   public CallOptions follow(CallOptions options) {
@@ -38,13 +43,19 @@ public final class CallTrace extends ClientStreamTracer {
     return ended;
   }
 
+  /// Whether the response has the header [#HISTORY].
+  public boolean hasHistory() {
+    return hasHistory;
+  }
+
   @Override
   public void outboundMessage(int sequence) {
     sent = true;
   }
 
   @Override
-  public void inboundHeaders() {
+  public void inboundHeaders(Metadata headers) {
+    hasHistory = headers.containsKey(HISTORY);
     answered = true;
   }
 
