@@ -194,7 +194,7 @@ class Core {
   }
   /// Whether transactions in an unsharded keyspace commit with `Store`. It asks a member if none has responded yet.
   Result<bool> has_store(const Limit& limit);
-  /// Lets transactions commit with `Txn` for a while, because etcd or an older member has rejected `Store`.
+  /// Lets transactions commit with `Txn` for a while, because a server has rejected `Store`.
   void avoid_store() noexcept { txn_until_ = Clock::now() + std::chrono::minutes(1); }
   void note_headers(const Status& status) noexcept {
     if (!status.history.empty() || status.member) {

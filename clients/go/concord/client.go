@@ -31,7 +31,7 @@ type Client struct {
 	// concordKV tells whether a response has had a header that etcd never sends.
 	concordKV atomic.Bool
 
-	// storeRejected is the time at which etcd or an older member has last rejected the commit of a transaction, or nil.
+	// storeRejected is the time at which a server has last rejected the commit of a transaction, or nil.
 	storeRejected atomic.Pointer[time.Time]
 
 	slots    freeSlots

@@ -30,7 +30,7 @@ const (
 
 	maxResultBytes = 1024
 
-	// storePause is the time for which transactions avoid Store after etcd or an older member has rejected it.
+	// storePause is the time for which transactions avoid Store after a server has rejected it.
 	storePause = time.Minute
 )
 

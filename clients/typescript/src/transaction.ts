@@ -30,7 +30,7 @@ export const MAX_SCANNED_KEYS = 10_000n;
 const MAX_RESULT_BYTES = 1024;
 /** The default of `--max-txn-ops`. */
 const MAX_BATCHED_READS = 128;
-/** The time for which transactions avoid `Store` after etcd or an older member has rejected it. */
+/** The time for which transactions avoid `Store` after a server has rejected it. */
 const TXN_MILLIS = 60_000;
 
 /**

@@ -32,7 +32,7 @@ MAX_SCANNED_KEYS = 10_000
 _MAX_RESULT_BYTES = 1024
 # The default of `--max-txn-ops`.
 _MAX_BATCHED_READS = 128
-# The time for which transactions avoid `Store` after etcd or an older member has rejected it.
+# The time for which transactions avoid `Store` after a server has rejected it.
 _TXN_LIMIT = (
     "each key that the transaction reads or scans is a condition, "
     "and --max-txn-ops allows 128 conditions and 128 writes by default"
