@@ -211,7 +211,7 @@ class Node(Gateway):
             file = self._directory.with_suffix(".db")
             _run(_tool("etcdctl"), f"--endpoints={self.endpoint}", "snapshot", "save", file)
             return file
-        options = (f"--endpoints={self.endpoint}", "--dial-timeout=1m", "--at-member")
+        options = (f"--endpoints={self.endpoint}", "--dial-timeout=1m", "--command-timeout=1m", "--at-member")
         _run(ROOT / "bin/concord", "snapshot", "save", "old", *options)
         return Path(shutil.copytree(self._directory / "snapshots/old", self._directory.with_suffix(".snapshot")))
 
