@@ -17,26 +17,35 @@ import java.util.concurrent.TimeUnit;
 ///
 /// @param self the id of this member
 public record ValidatorNotices(long self, KnownMembers members, NodeChannels channels) {
-  private static final long PATIENCE_MILLIS = 2000;
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /// Returns the names of the members that have not confirmed it. Blocks.
-  List<String> send() {
+  ///
+  /// @param remainingNanos the time until the deadline of the call that changes the validators
+  List<String> send(long remainingNanos) {
+    long patienceNanos = patienceNanos(remainingNanos);
     var asked = new LinkedHashMap<Long, Future<RefreshValidatorsResponse>>();
     members.all().stream()
         .filter(member -> member.id() != self && !member.witness())
-        .forEach(member -> asked.put(member.id(), ask(member.id())));
+        .forEach(member -> asked.put(member.id(), ask(member.id(), patienceNanos)));
     return asked.entrySet().stream()
         .filter(each -> !confirms(each.getKey(), each.getValue()))
         .map(each -> members.nameOf(each.getKey()))
         .toList();
   }
 
-  private Future<RefreshValidatorsResponse> ask(long member) {
+  /// The time to wait for a member. It leaves half of the remaining time for the response, so that
+  /// a silent member does not hide the outcome of the change.
+  static long patienceNanos(long remainingNanos) {
+    return Math.min(PATIENCE_NANOS, remainingNanos / 2);
+  }
+
+  private Future<RefreshValidatorsResponse> ask(long member, long patienceNanos) {
     var channel = channels.to(List.of(member));
     return channel == null
         ? CompletableFuture.completedFuture(RefreshValidatorsResponse.getDefaultInstance())
         : ValidatorsGrpc.newFutureStub(channel)
-            .withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+            .withDeadlineAfter(patienceNanos, TimeUnit.NANOSECONDS)
             .refresh(RefreshValidatorsRequest.getDefaultInstance());
   }
 

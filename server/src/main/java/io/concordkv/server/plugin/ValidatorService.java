@@ -171,7 +171,7 @@ public record ValidatorService(
                           .allMatch(
                               each -> each.definition().getName().equals(definition.getName()));
               if (needsAll) {
-                requireAll(notices.send(), ErrorCode.BAD_DECLARATION);
+                requireAll(notices.send(call.remainingNanos()), ErrorCode.BAD_DECLARATION);
               }
               changes.change(
                   map -> put(map, declaration, request.getReplace()), announcing(call, needsAll));
@@ -217,7 +217,7 @@ public record ValidatorService(
             call,
             () ->
                 call.attemptAside(() -> {
-                  var unconfirmed = notices.send();
+                  var unconfirmed = notices.send(call.remainingNanos());
                   if (needsAll) {
                     requireAll(unconfirmed, ErrorCode.TIMEOUT);
                   }
