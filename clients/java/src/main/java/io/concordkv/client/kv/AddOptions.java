@@ -1,6 +1,8 @@
 package io.concordkv.client.kv;
 
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -66,5 +68,24 @@ public final class AddOptions {
   /// The lease ID of a new key, or 0 if it has none.
   public long lease() {
     return lease;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof AddOptions that && asList().equals(that.asList());
+  }
+
+  @Override
+  public int hashCode() {
+    return asList().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return "AddOptions" + asList();
+  }
+
+  private List<?> asList() {
+    return Arrays.asList(min, max, timeToLive, lease);
   }
 }

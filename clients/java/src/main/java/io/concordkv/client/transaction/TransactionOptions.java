@@ -1,6 +1,8 @@
 package io.concordkv.client.transaction;
 
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -74,5 +76,24 @@ public final class TransactionOptions {
   /// The chosen idempotency key, if there is one.
   public Optional<String> idempotencyKey() {
     return Optional.ofNullable(idempotencyKey);
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof TransactionOptions that && asList().equals(that.asList());
+  }
+
+  @Override
+  public int hashCode() {
+    return asList().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return "TransactionOptions" + asList();
+  }
+
+  private List<?> asList() {
+    return Arrays.asList(priority, timeout, idempotencyKey);
   }
 }

@@ -2,6 +2,7 @@ package io.concordkv.client.internal.connect;
 
 import io.concordkv.proto.LenientNameResolver;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.URI;
@@ -19,6 +20,8 @@ public final class HostResolver extends LenientNameResolver {
   public static NettyChannelBuilder channel(String socketPath) {
     return NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socketPath))
         .overrideAuthority("localhost")
+        // gRPC sets this option of TCP, and Netty would warn of it.
+        .withOption(ChannelOption.SO_KEEPALIVE, null)
         .channelType(NioDomainSocketChannel.class, UnixDomainSocketAddress.class);
   }
 
