@@ -52,7 +52,7 @@ public final class JsonEngine implements Engine, VersionedEngine {
   /// The mark in the file.
   private long durableMark;
 
-  /// The numbers of the newest content and of the newest durable one.
+  /// The sequence number of the last write.
   private long sequence;
 
   /// The sequence number of the last write in the file.

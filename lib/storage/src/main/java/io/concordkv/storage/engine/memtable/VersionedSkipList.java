@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /// All links are written with release and read with acquire. So a reader sees complete nodes only,
 /// and all nodes that existed when it began.
 ///
-/// The writer starts each search at its last position among keys with the same first byte, which
-/// makes ascending writes cheap. That byte identifies a table of the store, and some tables only
-/// grow at the end.
+/// The writer starts each search at its last position among keys whose first bytes have the same
+/// lowest three bits, which makes ascending writes cheap. The first byte identifies a table of the
+/// store, and some tables only grow at the end.
 final class VersionedSkipList implements VersionedMap {
   private static final int MAX_HEIGHT = 16;
   private static final int FINGERS = 8;
