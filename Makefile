@@ -11,7 +11,7 @@ RUNS ?= 10
 MVN ?= mvn
 MB ?= 1024
 AMOUNT ?= full
-$(if $(filter sample full,$(AMOUNT)),,$(error AMOUNT must be sample or full))
+$(if $(filter small sample full,$(AMOUNT)),,$(error AMOUNT must be small, sample or full))
 # The commit of the last release. testing/kubernetes reads this line, too.
 FROM ?= 6909269c
 ROTATION ?= $(shell tr -cd 0-9 <.ci/rotation)
