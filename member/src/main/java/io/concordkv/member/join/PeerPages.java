@@ -58,7 +58,7 @@ public final class PeerPages {
               .headers()
               .firstValue("X-Etcd-Cluster-Id")
               .orElseThrow(() -> new IOException("it is not a peer port"));
-      return new Roster.Page(Long.parseUnsignedLong(cluster, 16), answer.body(), _ -> "");
+      return Roster.Page.withoutProbes(Long.parseUnsignedLong(cluster, 16), answer.body());
     }
   }
 }

@@ -45,7 +45,7 @@ public final class GrpcMembers extends ClientCall.Listener<Bytes> {
       call.sendMessage(path.equals("/members") ? Bytes.EMPTY : Bytes.of(path));
       call.halfClose();
       var in = new ByteReader(listener.answer.join());
-      return new Roster.Page(in.u64(), in.rest().toUtf8(), _ -> "");
+      return Roster.Page.withoutProbes(in.u64(), in.rest().toUtf8());
     } catch (CompletionException | CorruptionError e) {
       throw new IOException(e.getCause() == null ? e.getMessage() : e.getCause().getMessage(), e);
     } finally {

@@ -29,7 +29,14 @@ public record Roster(
   ///
   /// @param probes returns the JSON response for another path, or an empty text if there is none.
   ///   Called on the transport's thread
-  public record Page(long cluster, String json, UnaryOperator<String> probes) {}
+  public record Page(long cluster, String json, UnaryOperator<String> probes) {
+    private static final UnaryOperator<String> NO_PROBES = _ -> "";
+
+    /// A page of a port that has no further paths.
+    public static Page withoutProbes(long cluster, String json) {
+      return new Page(cluster, json, NO_PROBES);
+    }
+  }
 
   public Roster {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
@@ -52,7 +59,7 @@ public record Roster(
         new TreeMap<>(peers),
         new TreeMap<>(),
         new TreeSet<>(),
-        new Page(0, "[]", _ -> ""),
+        Page.withoutProbes(0, "[]"),
         new TreeMap<>());
   }
 }

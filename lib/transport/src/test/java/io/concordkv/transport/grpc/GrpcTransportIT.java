@@ -83,7 +83,7 @@ final class GrpcTransportIT extends PeerTransportContract {
   @Test
   void a_call_returns_the_list_of_members() throws IOException {
     try (var third = open(3, 42, anyPort())) {
-      var page = new Roster.Page(42, "[{}]", _ -> "");
+      var page = Roster.Page.withoutProbes(42, "[{}]");
       third.roster(
           new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page, new TreeMap<>()));
       assertThat(GrpcMembers.ask(third.localAddress(), Duration.ofSeconds(60), null, "/members"))

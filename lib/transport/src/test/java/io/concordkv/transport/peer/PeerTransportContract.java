@@ -186,7 +186,7 @@ public abstract class PeerTransportContract extends TransportContract {
               new TreeMap<>(),
               directoryIds,
               new TreeSet<>(),
-              new Roster.Page(42, "[]", _ -> ""),
+              Roster.Page.withoutProbes(42, "[]"),
               new TreeMap<>()));
       try (var fourth = open(4, 42, anyPort());
           var fifth = open(5, 42, anyPort())) {
@@ -276,7 +276,7 @@ public abstract class PeerTransportContract extends TransportContract {
         new TreeMap<>(),
         new TreeMap<>(),
         removed,
-        new Roster.Page(42, "[]", _ -> ""),
+        Roster.Page.withoutProbes(42, "[]"),
         new TreeMap<>());
   }
 

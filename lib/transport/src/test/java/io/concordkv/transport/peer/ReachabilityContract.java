@@ -125,7 +125,7 @@ public abstract class ReachabilityContract {
         new TreeMap<>(Map.of(peer, addresses[0])),
         new TreeMap<>(Map.of(peer, directoryId)),
         new TreeSet<>(),
-        new Roster.Page(42, "[]", _ -> ""),
+        Roster.Page.withoutProbes(42, "[]"),
         new TreeMap<>(Map.of(peer, List.of(addresses).subList(1, addresses.length))));
   }
 
@@ -239,7 +239,7 @@ public abstract class ReachabilityContract {
     var two = open(2);
     oneWay(one, two);
     loop.runUntil(() -> one.connected(2));
-    var page = new Roster.Page(42, "[]", _ -> "");
+    var page = Roster.Page.withoutProbes(42, "[]");
     two.roster(
         new Roster(
             new TreeMap<>(), new TreeMap<>(), new TreeSet<>(List.of(1L)), page, new TreeMap<>()));

@@ -76,7 +76,7 @@ final class TcpTransportIT extends PeerTransportContract {
               new TreeMap<>(),
               new TreeMap<>(),
               new TreeSet<>(),
-              new Roster.Page(42, "[{}]", _ -> ""),
+              Roster.Page.withoutProbes(42, "[{}]"),
               new TreeMap<>()));
       assertThat(get(third, "/members"))
           .startsWith("HTTP/1.1 200 OK\r\n")

@@ -94,7 +94,7 @@ final class SimConnections {
       first.put(member, names.getFirst());
       further.put(member, names.subList(1, names.size()));
     }
-    var page = new Roster.Page(1, "[]", _ -> "");
+    var page = Roster.Page.withoutProbes(1, "[]");
     return new Roster(first, new TreeMap<>(), new TreeSet<>(removed), page, further);
   }
 
