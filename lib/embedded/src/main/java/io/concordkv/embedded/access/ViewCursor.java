@@ -193,7 +193,7 @@ public final class ViewCursor implements Cursor {
 
   private static <T> Iterator<T> startingWith(T first, Iterator<T> later) {
     return new Iterator<>() {
-      /// Whether `first` has been returned.
+      // Whether `first` has been returned.
       private boolean started;
 
       @Override
