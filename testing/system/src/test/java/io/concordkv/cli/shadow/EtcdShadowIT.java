@@ -158,7 +158,7 @@ final class EtcdShadowIT {
     var leases = Stores.leases(into);
     Stores.compact(into, saved);
 
-    assertThat(target.ok("shadow switch --yes")).contains("etcd has all data");
+    assertThat(target.ok("shadow rollback --yes")).contains("etcd has all data");
 
     reverse.endsWith(0, "returned to etcd");
     long last = into.internal().shadow().status().getRevision();
@@ -415,7 +415,7 @@ final class EtcdShadowIT {
 
     reverse.says("etcd has a change of its own");
     var _ = Stores.awaitShadow(into, now -> now.getReport().getOpenDifferences() > 0);
-    assertThat(target.refused("shadow switch --yes")).contains("differ");
+    assertThat(target.refused("shadow rollback --yes")).contains("differ");
     target.ok("put still open");
   }
 }
