@@ -30,6 +30,7 @@ public record Roster(
   /// @param probes returns the JSON response for another path, or an empty text if there is none.
   ///   Called on the transport's thread
   public record Page(long cluster, String json, UnaryOperator<String> probes) {
+    @SuppressWarnings("UnnecessaryLambda") // one instance makes such pages equal
     private static final UnaryOperator<String> NO_PROBES = _ -> "";
 
     /// A page of a port that has no further paths.
