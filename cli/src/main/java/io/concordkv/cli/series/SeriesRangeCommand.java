@@ -6,7 +6,6 @@ import io.concordkv.cli.print.TextTable;
 import io.concordkv.member.print.ShownText;
 import io.concordkv.proto.v1.RangeSeriesRequest;
 import io.concordkv.proto.v1.SeriesColumn.Measure;
-import io.concordkv.proto.v1.SeriesPoints;
 import io.concordkv.series.points.SelectorText;
 import io.concordkv.series.points.SeriesName;
 import io.concordkv.series.points.StepGrid;
@@ -97,7 +96,7 @@ final class SeriesRangeCommand extends OfSeries {
     }
     switch (format()) {
       case SIMPLE -> rows(request, row -> out().line(ShownText.of(String.join(" ", texts(row)))));
-      case JSON -> scan(request, part -> out().foreignLine(json(part)));
+      case JSON -> series().scan(request, part -> out().foreignLine(json(part)));
       case TABLE -> {
         var table = new TextTable(titles.toArray(String[]::new));
         rows(request, row -> table.row(texts(row).toArray()));
@@ -132,30 +131,24 @@ final class SeriesRangeCommand extends OfSeries {
   }
 
   private void rows(RangeSeriesRequest request, Consumer<List<Object>> receiver) {
-    scan(
-        request,
-        part -> {
-          var name = SelectorText.of(SeriesName.of(part));
-          for (int i = 0; i < part.getTimesCount(); i++) {
-            var row =
-                new ArrayList<Object>(List.of(name, shown(Instant.ofEpochMilli(part.getTimes(i)))));
-            if (part.getColumnsCount() == 0) {
-              row.add(part.getValues(i));
-            }
-            for (var column : part.getColumnsList()) {
-              row.add(column.getValues(i));
-            }
-            receiver.accept(row);
-          }
-        });
-  }
-
-  private void scan(RangeSeriesRequest request, Consumer<SeriesPoints> receiver) {
-    try {
-      series().scan(request, receiver);
-    } catch (UnsupportedOperationException e) {
-      throw badArguments(String.valueOf(e.getMessage()));
-    }
+    series()
+        .scan(
+            request,
+            part -> {
+              var name = SelectorText.of(SeriesName.of(part));
+              for (int i = 0; i < part.getTimesCount(); i++) {
+                var row =
+                    new ArrayList<Object>(
+                        List.of(name, shown(Instant.ofEpochMilli(part.getTimes(i)))));
+                if (part.getColumnsCount() == 0) {
+                  row.add(part.getValues(i));
+                }
+                for (var column : part.getColumnsList()) {
+                  row.add(column.getValues(i));
+                }
+                receiver.accept(row);
+              }
+            });
   }
 
   private String shown(Instant time) {

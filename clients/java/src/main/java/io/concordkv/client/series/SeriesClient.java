@@ -150,10 +150,6 @@ public final class SeriesClient {
     var next = request.toBuilder();
     do {
       var page = calls.call(SeriesGrpc.getRangeMethod(), next.build(), true);
-      if (!page.getTimeZone().equals(request.getTimeZone())) {
-        throw new UnsupportedOperationException(
-            "this member supports steps only in UTC: upgrade it, or leave the time zone out");
-      }
       page.getSeriesList().forEach(receiver);
       next.setAfter(page.getNext());
     } while (!next.getAfter().isEmpty());
