@@ -1,5 +1,7 @@
 """A selected keyspace takes effect, or the call fails."""
 
+import sys
+
 import grpc
 import pytest
 
@@ -114,28 +116,54 @@ def test_a_new_connection_is_checked_again(do, server, relay, stop_later, name):
     assert etcd.served == []
 
 
-@pytest.mark.parametrize("call", [("get", "k"), ("put", "k", 1), ("delete_range", "k")], ids=lambda call: call[0])
-def test_the_response_of_an_etcd_is_no_success(do, stop_later, call):
-    """A proxy leads the checks to a member, and all other calls to an etcd."""
-    served = []
+class SplittingProxy(PassingMember):
+    """Leads the checks to a member, and the next `etcd_calls` other calls to an etcd."""
 
-    def answers(method, requests, context):
-        next(requests, b"")
-        if method.startswith("/concordkv."):
-            context.abort(grpc.StatusCode.UNIMPLEMENTED, "unknown service")
-        elif method.endswith(("/Check", "/Status")):
-            context.send_initial_metadata([("concord-history", "1")])
+    def __init__(self, target: str) -> None:
+        super().__init__(target)
+        self.etcd_calls = sys.maxsize
+        self.served: list[str] = []
+        """The calls that the etcd has executed."""
+
+    def _pass_on(self, method, requests, context):
+        if self.etcd_calls == 0 or method.endswith(("/Check", "/Status")):
+            yield from super()._pass_on(method, requests, context)
+            return
+        self.etcd_calls -= 1
+        if method.startswith("/etcdserverpb."):
+            self.served.append(method)
+            yield plain_answer(method)
         else:
-            served.append(method)
-        yield plain_answer(method)
+            context.abort(grpc.StatusCode.UNIMPLEMENTED, f"unknown service {method.split('/')[1]}")
 
-    client = do.open(stop_later(ScriptedMember(answers)).endpoint, keyspace="staging", timeout=2000)
+
+@only_concordkv
+@pytest.mark.parametrize("call", [each for each in CALLS if each[0] != "watch"], ids=lambda call: call[0])
+def test_an_etcd_behind_a_checked_endpoint_executes_no_call(do, server, stop_later, name, call):
+    keyspace, proxy = server.create_keyspace(name), stop_later(SplittingProxy(server.endpoint))
+    client = do.open(proxy.endpoint, keyspace=name, timeout=1500)
 
     def names_the_cause():
-        return "has no keyspaces" in do.failure(call[0], client, *call[1:]).message
+        failure = do.failure(call[0], client, *call[1:])
+        return "has no keyspaces" in failure.message and failure.kind != "unknown"
 
     eventually(names_the_cause)
-    assert served
+    assert (proxy.served, keyspace.contents("k")) == ([], [])
+
+
+@only_concordkv
+def test_a_write_and_a_watch_continue_after_an_etcd_has_rejected_them(do, server, stop_later, name):
+    keyspace, proxy = server.create_keyspace(name), stop_later(SplittingProxy(server.endpoint))
+    client = do.open(proxy.endpoint, keyspace=name)
+
+    proxy.etcd_calls = 1
+    do("put", client, "k", 1)
+    proxy.etcd_calls = 1
+    watch = do.new("watch", client, "k")
+    assert proxy.etcd_calls == 0
+    keyspace.put("k", 2)
+    assert do("next", watch, LONG) == ["put:k=2"]
+    assert proxy.served == []
 
 
 @only_concordkv

@@ -173,19 +173,8 @@ bool CallRoute::step_search(TimePoint now) {
   return true;
 }
 
-bool CallRoute::ignored_keyspace(const Copy& copy) const {
-  const Status& status = copy.call->status();
-  return status.code == Code::ok && status.history.empty() && core_.needs_keyspaces() &&
-         std::string_view(method_.path).starts_with("/etcdserverpb.KV/") && copy.member->identity().has_history;
-}
-
 std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy) {
-  const bool misrouted = ignored_keyspace(copy);
-  static const Status at_etcd = no_keyspaces();
-  const Status& status = misrouted ? at_etcd : copy.call->status();
-  if (misrouted) {
-    copy.member->distrust();
-  }
+  const Status& status = copy.call->status();
   const auto target = copy.member == target_.member.get() ? std::exchange(target_, {}) : ShardTarget();
   if (status.code == Code::ok) {
     copy.member->served();

@@ -44,9 +44,6 @@ class CallRoute {
   void send(Member& member);
   [[nodiscard]] bool has_copy(const Member* member) const;
   void search();
-  /// Whether an etcd has served a call for the keys of a keyspace. gRPC can replace the connection between a check
-  /// and a call, and a proxy can lead both to different servers.
-  [[nodiscard]] bool ignored_keyspace(const Copy& copy) const;
   /// Handles the end of one copy. Returns the result of the call if it is final.
   std::optional<Result<std::unique_ptr<MessageLite>>> finish(Copy& copy);
   void search_after(Member& member, const Status& status);

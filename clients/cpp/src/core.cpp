@@ -55,7 +55,7 @@ Member::Identity Member::identity() const {
 
 void Member::identify(const Status& check) {
   const std::scoped_lock lock(mutex_);
-  identity_ = {check.member.value_or(0), check.generation, check.datacenter, !check.history.empty()};
+  identity_ = {check.member.value_or(0), check.generation, check.datacenter};
 }
 
 void Member::avoid() {

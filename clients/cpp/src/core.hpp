@@ -100,8 +100,6 @@ class Member : public std::enable_shared_from_this<Member> {
     std::uint64_t id = 0;
     std::int64_t generation = 0;
     std::string datacenter = {};
-    /// Whether the response had the header `concord-history`.
-    bool has_history = false;
   };
 
   Member(Endpoint endpoint, const Dialing& dialing)

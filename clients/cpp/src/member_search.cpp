@@ -27,6 +27,9 @@ void MemberSearch::collect(Check& check, TimePoint now) {
   if (core_.needs_keyspaces() && status.answered && !has_keyspaces) {
     status = no_keyspaces();
   }
+  if (core_.needs_keyspaces() && status.prefixed) {
+    check.member->connections().use_prefixed_paths();
+  }
   if (status.code == Code::ok) {
     check.member->identify(status);
     core_.note_headers(status);

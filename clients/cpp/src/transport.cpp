@@ -11,6 +11,8 @@
 #include <deque>
 #include <functional>
 #include <mutex>
+#include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -111,6 +113,9 @@ Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
     return {.answered = true};
   }
   const auto& text = status.error_message();
+  if (status.error_code() == grpc::UNIMPLEMENTED && text.starts_with("unknown service concordkv.etcdserverpb.")) {
+    return no_keyspaces();
+  }
   const auto trailer = value_in(context.GetServerTrailingMetadata(), "concord-error");
   if (trailer.empty() && is_made_up_refusal(status)) {
     return {.code = Code::unavailable, .text = text};
@@ -123,6 +128,7 @@ Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
       .key = value_in(context.GetServerTrailingMetadata(), "concord-key-bin"),
       .ttl = std::chrono::seconds(parse_id(value_in(context.GetServerTrailingMetadata(), "concord-ttl")).value_or(0)),
       .named = !trailer.empty(),
+      .prefixed = !value_in(context.GetServerTrailingMetadata(), "concord-prefixed").empty(),
       .answered = !trailer.empty() || sent_by_server(status),
       .unsent = trailer.empty() && status.error_code() == grpc::UNAVAILABLE && is_unprocessed(text)};
 }
@@ -200,7 +206,7 @@ class Exchange final : public UnaryCall {
         stepped_([this](bool success) { step(success); }),
         finished_([this](bool) { finish(); }) {}
 
-  void start(std::shared_ptr<Exchange> self, Stub& stub, const char* method, const MessageLite& request,
+  void start(std::shared_ptr<Exchange> self, Stub& stub, const std::string& method, const MessageLite& request,
              const Headers& headers, TimePoint deadline) {
     self_ = std::move(self);
     context_.set_deadline(monotonic(deadline));
@@ -279,6 +285,7 @@ class Exchange final : public UnaryCall {
       status_.leader = parse_id(value_in(headers, "concord-leader"));
       status_.datacenter = value_in(headers, "concord-datacenter-bin");
       status_.history = value_in(headers, "concord-history");
+      status_.prefixed = headers.contains("concord-prefixed");
       status_.generation = -1;
       if (const auto found = headers.find("concord-generation"); found != headers.end()) {
         std::from_chars(found->second.begin(), found->second.end(), status_.generation);
@@ -320,7 +327,7 @@ class StreamExchange final : public RequestStream {
         read_([this](bool success) { read_done(success); }),
         finished_([this](bool) { finish_done(); }) {}
 
-  void start(std::shared_ptr<StreamExchange> self, Stub& stub, const char* method, const Headers& headers) {
+  void start(std::shared_ptr<StreamExchange> self, Stub& stub, const std::string& method, const Headers& headers) {
     self_ = std::move(self);
     set_headers(context_, headers);
     stream_ = stub.PrepareCall(&context_, method, poller_.queue());
@@ -464,7 +471,7 @@ class GrpcConnections final : public Connections {
     const auto index = next();
     Stub stub(channels_.at(index));
     auto exchange = std::make_shared<Exchange>((*pollers_)[index], open_[index], answer, std::move(signal));
-    exchange->start(exchange, stub, method, request, headers, deadline);
+    exchange->start(exchange, stub, path(method), request, headers, deadline);
     return cancelling(exchange);
   }
 
@@ -474,7 +481,7 @@ class GrpcConnections final : public Connections {
     Stub stub(channels_.at(pollers_->size() + index));
     auto exchange =
         std::make_shared<StreamExchange>((*pollers_)[index % pollers_->size()], answer, requests, std::move(listener));
-    exchange->start(exchange, stub, method, headers);
+    exchange->start(exchange, stub, path(method), headers);
     return cancelling(exchange);
   }
 
@@ -482,7 +489,14 @@ class GrpcConnections final : public Connections {
 
   void retry_now() override { channels_.retry_now(); }
 
+  void use_prefixed_paths() noexcept override { prefixed_ = true; }
+
  private:
+  [[nodiscard]] std::string path(std::string_view plain) const {
+    return prefixed_ && plain.starts_with("/etcdserverpb.") ? std::string("/concordkv.").append(plain.substr(1))
+                                                            : std::string(plain);
+  }
+
   std::size_t next() { return next_.fetch_add(1, std::memory_order_relaxed) % pollers_->size(); }
 
   std::shared_ptr<Pollers> pollers_;
@@ -490,6 +504,7 @@ class GrpcConnections final : public Connections {
   Channels channels_;
   std::vector<std::shared_ptr<std::atomic<int>>> open_;
   std::atomic<std::size_t> next_ = 0;
+  std::atomic<bool> prefixed_ = false;
 };
 
 }  // namespace
@@ -500,7 +515,8 @@ Status no_free_stream() {
 
 Status no_keyspaces() {
   return {.code = Code::unavailable,
-          .text = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"};
+          .text = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)",
+          .unsent = true};
 }
 
 std::shared_ptr<Pollers> start_pollers(int connections) {

@@ -52,6 +52,8 @@ struct Status {
   std::chrono::seconds ttl = {};
   /// Whether the server sent the name.
   bool named = false;
+  /// Whether the server has offered the paths that etcd lacks.
+  bool prefixed = false;
   /// Whether the server sent this status. Otherwise, the connection failed.
   bool answered = false;
   /// Whether the request never left this machine, or has never reached a member.
@@ -176,6 +178,8 @@ class Connections {
   [[nodiscard]] virtual bool connected() const = 0;
   /// Ends the pause after failed connections, so that the next call tries again.
   virtual void retry_now() = 0;
+  /// Sends all later calls of etcd's services to paths that etcd lacks, so that it cannot ignore their keyspace.
+  virtual void use_prefixed_paths() noexcept = 0;
 
   static std::unique_ptr<Connections> open(const Endpoint& endpoint, const Dialing& dialing);
 };

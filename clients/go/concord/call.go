@@ -110,9 +110,6 @@ type trace struct {
 	answered atomic.Bool // the server has sent headers
 	refused  atomic.Bool // the stream of a keyed write has ended with REFUSED_STREAM
 
-	// hasHistory tells whether the last response has had the header concord-history.
-	hasHistory atomic.Bool
-
 	// name and limit are the trailers concord-error and concord-limit.
 	name, limit atomic.Pointer[string]
 
@@ -192,7 +189,6 @@ func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	case *stats.OutPayload:
 		t.sent.Store(true)
 	case *stats.InHeader:
-		t.hasHistory.Store(event.Header["concord-history"] != nil)
 		if leader, found := idIn(event.Header, "concord-leader"); found {
 			t.leader.Store(&leader)
 		}
@@ -218,6 +214,9 @@ func (h traceHandler) answered(ctx context.Context, t *trace, headers metadata.M
 	if sharded || headers["concord-history"] != nil {
 		c.concordKV.Store(true)
 	}
+	if headers["concord-prefixed"] != nil && c.cfg.needsKeyspaces() {
+		h.member.prefixed.Store(true)
+	}
 }
 
 func (traceHandler) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
@@ -236,6 +235,7 @@ func (h traceHandler) failFast(
 	ctx context.Context, method string, request, answer any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption,
 ) error {
+	method = h.member.path(method)
 	t, _ := ctx.Value(traceKey{}).(*trace)
 	if t == nil {
 		return invoke(ctx, method, request, answer, connection, options...)
@@ -246,9 +246,8 @@ func (h traceHandler) failFast(
 	case lacksStatus(err):
 		t.answered.Store(false) // as after a lost connection
 		err = errNoStatus
-	case err == nil && h.ignoredKeyspace(method, t):
-		t.answered.Store(false)
-		err = status.Error(codes.Unavailable, errNoKeyspaces.Error())
+	case lacksPrefixedPaths(err):
+		err = rejectedByEtcd(t)
 	case err == nil || t.answered.Load():
 	case t.refused.Load():
 		t.sent.Store(true)
@@ -262,13 +261,6 @@ func (h traceHandler) failFast(
 	}
 	t.status.Store(status.Convert(err))
 	return err
-}
-
-// ignoredKeyspace tells whether an etcd has served a request for the keys of a keyspace. gRPC can replace the
-// connection between a check and a request, and a proxy can lead both to different servers.
-func (h traceHandler) ignoredKeyspace(method string, t *trace) bool {
-	return !t.hasHistory.Load() && h.member.hasHistory.Load() && h.client.cfg.needsKeyspaces() &&
-		strings.HasPrefix(method, "/etcdserverpb.KV/")
 }
 
 // verdict is the consequence of an attempt.
@@ -377,7 +369,7 @@ func call[T any](
 				down = last
 			}
 		}
-		if last.verdict == repeat && plain(last.err) == errNoKeyspaces.Error() {
+		if last.verdict == moveOn && plain(last.err) == errNoKeyspaces.Error() {
 			down = last
 		}
 		overloaded := isNamed(last.err, "TOO_MANY_REQUESTS")

@@ -10,10 +10,7 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-var (
-	errOutdated    = errors.New("another cluster has become the primary")
-	errNoKeyspaces = errors.New("the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)")
-)
+var errOutdated = errors.New("another cluster has become the primary")
 
 // checkGeneration asks for the ID of a member and the generation of its cluster. It fails if the member is
 // outdated or silent, or would ignore the keyspace of the client.
@@ -31,7 +28,6 @@ func (c *Client) checkGeneration(ctx context.Context, m *member) error {
 	if c.cfg.needsKeyspaces() && !own && t.name.Load() == nil {
 		return errNoKeyspaces
 	}
-	m.hasHistory.Store(headers["concord-history"] != nil)
 	var generation int64
 	if values := headers.Get("concord-generation"); len(values) > 0 {
 		generation, _ = strconv.ParseInt(values[0], 10, 64)

@@ -71,8 +71,8 @@ type member struct {
 	// generation is positive if the last check has found a primary with a standby, and -1 if its response had none.
 	generation atomic.Int64
 
-	// hasHistory tells whether the last check has had the header concord-history.
-	hasHistory atomic.Bool
+	// prefixed tells whether the client has a keyspace, and the member has offered the paths that etcd lacks.
+	prefixed atomic.Bool
 
 	// answered is the time of the last answer, in nanoseconds since epoch. It is 0 after a failure.
 	answered atomic.Int64
@@ -137,6 +137,7 @@ func (c *Client) newMember(endpoint string) (*member, error) {
 			DialOptions: append(slices.Concat(renewedAuthorities(cfg.TLS), []grpc.DialOption{route, grpc.WithChainUnaryInterceptor(attachKey)}, cfg.DialOptions),
 				grpc.WithStatsHandler(traceHandler{c, m}),
 				grpc.WithChainUnaryInterceptor(traceHandler{c, m}.failFast),
+				grpc.WithChainStreamInterceptor(m.prefixStream),
 				grpc.WithPerRPCCredentials(c.login),
 				grpc.WithConnectParams(grpc.ConnectParams{
 					Backoff:           grpcbackoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},

@@ -6,12 +6,11 @@ import { isNamed, isNetworkFailure, OverdueError, RejectedError } from "./errors
 import { isExcludedByGoaway } from "./goaway.js";
 import { type HttpProxy, route } from "./proxy.js";
 import { StreamSlots } from "./slots.js";
-import { EXCLUDED, isHttpStatus, isOfMember, isTooLarge, lostConnection, NOT_SENT, REFUSED } from "./texts.js";
+import { EXCLUDED, isHttpStatus, isOfMember, isTooLarge, lacksPrefixedPaths, lostConnection, NO_KEYSPACES, NOT_SENT, REFUSED } from "./texts.js";
 import { security, type TlsContexts } from "./tls.js";
 import { type Limits, onAbort, Scope, settles } from "./waiting.js";
 
 export const NEEDS_LEADER = { hasleader: "true" };
-export const NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)";
 
 /** Headers that etcd never sends. A cluster has no history in its first moments. */
 const OWN_HEADERS = ["concord-history", "concord-member", "concord-leader"];
@@ -79,6 +78,7 @@ export class Member {
   #second?: Member;
   #openCalls = 0;
   #retired = false;
+  #prefixed = false;
   #freshUntil = 0;
   #check?: Promise<RejectedError | undefined>;
 
@@ -154,22 +154,17 @@ export class Member {
       const options = { deadline: Date.now() + millis };
       this.#start(millis, signal, () => {
         const { path, decode, body, headers } = request.atStart?.() ?? request;
-        let hasHistory = false;
         const done = (error: grpc.ServiceError | null, answer?: A) => {
           if (error?.details === REFUSED && isExcludedByGoaway(call)) error.details = EXCLUDED;
           if (error) return reject(this.failure(error));
-          // gRPC can replace the connection between a check and a call, and a proxy can lead both to different servers.
-          if (this.#needsKeyspaces && this.hasStore && !hasHistory && path.startsWith("/etcdserverpb.KV/")) {
-            return reject(this.#unusable(NO_KEYSPACES));
-          }
           this.served();
           resolve(answer as A);
         };
-        const call = this.#client.makeUnaryRequest(path, () => body, decode, body, toMetadata(headers), options, done);
+        const call = this.#client.makeUnaryRequest(this.#path(path), () => body, decode, body, toMetadata(headers), options, done);
         return call.on("metadata", (received) => {
           const own = headers["concord-keyspace"] === this.selection["concord-keyspace"];
           if (own && received.get("concord-member").length > 0) this.sharded = true;
-          hasHistory = historyOf(received) !== "";
+          this.#noteOffer(received);
           onHeaders?.(received);
         });
       }).catch(reject);
@@ -183,7 +178,7 @@ export class Member {
   async *stream<A>(request: Request<A>, { deadline, signal }: Limits, laterMillis: number): AsyncGenerator<A> {
     const { path, decode, body, headers } = request;
     const call = await this.#start(deadline - performance.now(), signal, () =>
-      this.#client.makeServerStreamRequest(path, () => body, decode, body, toMetadata(headers)).on("error", () => {}),
+      this.#client.makeServerStreamRequest(this.#path(path), () => body, decode, body, toMetadata(headers)).on("error", () => {}),
     );
     try {
       const answers: AsyncIterator<A> = call[Symbol.asyncIterator]();
@@ -207,12 +202,14 @@ export class Member {
   duplex(path: string, headers: Headers, receive: (message: Buffer) => void): Duplex {
     const life = new Scope(this.closed);
     const same = (message: Buffer) => message;
-    const create = () => this.#client.makeBidiStreamRequest(path, same, same, toMetadata(headers));
+    const create = () => this.#client.makeBidiStreamRequest(this.#path(path), same, same, toMetadata(headers));
     return new Duplex(this, life, (listen) => this.#start(Infinity, life.signal, () => listen(create())), receive);
   }
 
   failure(error: grpc.ServiceError): RejectedError {
     this.#freshUntil = 0;
+    this.#noteOffer(error.metadata);
+    if (lacksPrefixedPaths(error.details)) return this.#unusable(NO_KEYSPACES);
     if (isTooLarge(error.details)) {
       return new RejectedError(TOO_LARGE, grpc.status.RESOURCE_EXHAUSTED, this.endpoint.text);
     }
@@ -309,6 +306,15 @@ export class Member {
   /** Whether calls select a keyspace other than `default`. An etcd would ignore that selection. */
   get #needsKeyspaces(): boolean {
     return (this.selection["concord-keyspace"] || "default") !== "default";
+  }
+
+  #noteOffer(received: grpc.Metadata): void {
+    this.#prefixed ||= this.#needsKeyspaces && received.get("concord-prefixed").length > 0;
+  }
+
+  /** Returns the path of a call. With a keyspace, it is one that etcd lacks, if the member has offered that. */
+  #path(plain: string): string {
+    return this.#prefixed && plain.startsWith("/etcdserverpb.") ? `/concordkv.${plain.slice(1)}` : plain;
   }
 
   #unusable(reason: string): RejectedError {

@@ -16,9 +16,9 @@ import {
   UnreachableError,
   WRONG_ROLE,
 } from "./errors.js";
-import { type Member, NO_KEYSPACES } from "./member.js";
+import type { Member } from "./member.js";
 import { isDefinite, type KeyedWrite } from "./resend.js";
-import { namesShard } from "./texts.js";
+import { NO_KEYSPACES, namesShard } from "./texts.js";
 import { type Limits, Scope, settles, sleep } from "./waiting.js";
 
 const PATIENCE_MILLIS = 100;

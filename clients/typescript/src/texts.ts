@@ -33,8 +33,9 @@ export const NOT_SENT = "No connection established";
 export const NO_STREAM = "the connection has no free stream";
 export const REFUSED = "Stream refused by server";
 export const EXCLUDED = "the connection was closed with GOAWAY before the request";
+export const NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)";
 
-const UNPROCESSED = [NOT_SENT, NO_STREAM, EXCLUDED, "Failed to start HTTP/2 stream"];
+const UNPROCESSED = [NOT_SENT, NO_STREAM, EXCLUDED, NO_KEYSPACES, "Failed to start HTTP/2 stream"];
 
 export function nameOf(text: string): string | undefined {
   const message = text.replace(FRAME, "");
@@ -63,6 +64,11 @@ export function lostConnection(text: string): boolean {
 /** Whether a proxy has responded with a status of HTTP, and not with one of gRPC. */
 export function isHttpStatus(text: string): boolean {
   return text.startsWith("Received HTTP status code ");
+}
+
+/** Whether an etcd has rejected a call for a keyspace. */
+export function lacksPrefixedPaths(text: string): boolean {
+  return text.startsWith("unknown service concordkv.etcdserverpb.");
 }
 
 export function isTooLarge(text: string): boolean {

@@ -6,6 +6,8 @@ from typing import Self
 
 from grpc import StatusCode
 
+NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"
+
 # The beginnings of the messages, for etcd and for the reasons of cancelled watches. No other module compares texts.
 _TEXTS = {
     "ANSWER_TOO_LARGE": "concordkv: the answer is larger than",
@@ -160,6 +162,11 @@ def may_have_executed(error: RejectedError) -> bool:
     return (
         full_etcd or error.name == "PARTLY_DELETED" or error.code == StatusCode.DEADLINE_EXCEEDED or is_unclear(error)
     )
+
+
+def lacks_prefixed_paths(error: RejectedError) -> bool:
+    """Whether an etcd has rejected a call for a keyspace."""
+    return error.code == StatusCode.UNIMPLEMENTED and error.reason.startswith("unknown service concordkv.etcdserverpb.")
 
 
 def is_network_failure(error: RejectedError) -> bool:

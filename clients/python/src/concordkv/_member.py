@@ -9,7 +9,7 @@ from google.protobuf.message import Message
 from grpc import StatusCode
 
 from ._dial import Dialer
-from ._errors import NotSentError, RejectedError, is_network_failure
+from ._errors import NO_KEYSPACES, NotSentError, RejectedError, is_network_failure
 from ._http2 import Call, Connection, Headers
 from ._method import Method
 from ._options import Endpoint
@@ -20,7 +20,6 @@ type Spawn = Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]]
 
 KEYSPACE = "concord-keyspace"
 NEEDS_LEADER = ("hasleader", "true")
-NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"
 
 # Headers that etcd never sends. A cluster has no history in its first moments.
 _OWN_HEADERS = ("concord-history", "concord-member", "concord-leader")
@@ -68,6 +67,7 @@ class Member:
         self._selection = selection
         # An etcd would ignore the selection.
         self._needs_keyspaces = dict(selection).get(KEYSPACE) not in (None, "", "default")
+        self._prefixed = False
         self._generations = generations
         self._spawn = spawn
         self._connection: Connection | None = None
@@ -97,6 +97,10 @@ class Member:
             raise NotSentError("there is no connection", self.endpoint.text)
         return self._connection
 
+    def path(self, plain: str) -> str:
+        """Returns the path of a call. With a keyspace, it is one that etcd lacks, if the member has offered that."""
+        return f"/concordkv.{plain[1:]}" if self._prefixed and plain.startswith("/etcdserverpb.") else plain
+
     def for_renewals(self) -> Member:
         """Returns the same member with a second connection."""
         if self._second is None:
@@ -110,10 +114,6 @@ class Member:
         call = await self.start(method, request, headers, deadline, single=True)
         if not call.answers:
             raise RejectedError("the call ended without a response", StatusCode.INTERNAL, self.endpoint.text)
-        # A proxy can lead the check and the call to different servers.
-        for_keyspace = self._needs_keyspaces and method.path.startswith("/etcdserverpb.KV/")
-        if for_keyspace and self.has_store and "concord-history" not in call.headers:
-            raise self.failed(RejectedError(NO_KEYSPACES, StatusCode.UNAVAILABLE, self.endpoint.text))
         if method is not Health.Check:
             self.served()
         if "concord-member" in call.headers and all(each in self._selection for each in headers if each[0] == KEYSPACE):
@@ -128,7 +128,7 @@ class Member:
             raise TypeError(f"{method.name} takes a {method.request.__name__}, not {type(request).__name__}")
         connection, body = self.connection(), request.SerializeToString()
         await connection.await_stream(deadline)
-        call = connection.open(method.path, headers, deadline - time.monotonic() if single else None)
+        call = connection.open(self.path(method.path), headers, deadline - time.monotonic() if single else None)
         call.send(body, last=True)
         try:
             if not await call.wait(deadline - time.monotonic(), for_end=single):
@@ -136,6 +136,8 @@ class Member:
         except BaseException:
             call.cancel()
             raise
+        if self._needs_keyspaces and "concord-prefixed" in call.headers:
+            self._prefixed = True
         if call.failure and (single or not call.answers):
             raise self.failed(call.failure)
         return call

@@ -82,7 +82,7 @@ class _RenewalStream:
                 return
             sent, connection = await headers(), self._member.connection()
             await connection.await_stream(time.monotonic() + _PATIENCE_SECONDS)
-            self._call = call = connection.open(Lease.LeaseKeepAlive.path, sent)
+            self._call = call = connection.open(self._member.path(Lease.LeaseKeepAlive.path), sent)
             for renewal in self._pending:
                 self._send(renewal)
             while await call.wait() and call.answers:

@@ -26,6 +26,7 @@ from ._backoff import backoff
 from ._dial import Dialer
 from ._errors import (
     ASK_ANOTHER,
+    NO_KEYSPACES,
     WRONG_ROLE,
     ClosedError,
     CompactedError,
@@ -41,7 +42,7 @@ from ._errors import (
     names_shard,
 )
 from ._http2 import Headers
-from ._member import NO_KEYSPACES, Generations, Member
+from ._member import Generations, Member
 from ._options import Endpoint, host_and_port
 from ._process import this_process
 from ._resend import KeyedWrite, is_definite

@@ -77,7 +77,7 @@ class SharedWatches:
         await connection.await_stream(deadline, unless=usable)
         if stream := usable():
             return stream
-        self._shared[key] = opened = kind(member, connection.open(kind.path, headers), headers)
+        self._shared[key] = opened = kind(member, connection.open(member.path(kind.path), headers), headers)
         if member not in self._streams:
             self._streams[member] = set()
             self._router.spawn(self._monitor(member))

@@ -1,5 +1,6 @@
 package io.concordkv.server;
 
+import io.concordkv.edge.keyspace.PrefixedMethods;
 import io.concordkv.base.Check;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
@@ -170,7 +171,7 @@ public final class ConcordServer implements AutoCloseable {
     var setUp = new AuthenticationGate(node.defaultShard().access(), config.auth().required());
     // The documentation of the package `server.call` lists all checks of a call in their order.
     List<ServerInterceptor> interceptors =
-        List.of(others.clients(), setUp, assembled.primaryGate(), assembled.site());
+        List.of(new PrefixedMethods(node.defaultShard()), others.clients(), setUp, assembled.primaryGate(), assembled.site());
     var limits = limits(config, node.memory());
     var tls = config.tls();
     try {

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.connect.CallTrace;
 import io.concordkv.client.internal.failure.CallFailure;
 import io.concordkv.client.internal.failure.ErrorNames;
@@ -296,10 +297,6 @@ final class CallAttempt<Q, A> {
       if (value == null) {
         onError(Status.INTERNAL.withDescription("the response is missing").asRuntimeException());
         return;
-      } else if (member.hasIgnoredKeyspace(method, trace)) {
-        member.distrust();
-        onError(Status.UNAVAILABLE.withDescription(MemberConnection.NO_KEYSPACES).asException());
-        return;
       }
       member.served();
       calls.hedges().succeeded();
@@ -353,7 +350,12 @@ final class CallAttempt<Q, A> {
       fail(ClientException.Rejected.of(status.withDescription(reason), member.endpoint()));
       return;
     }
-    boolean unprocessed = !trace.answered() && TransportRefusals.isExcludedByGoaway(status);
+    boolean atEtcd = PrefixedPaths.lacksKeyspaces(status);
+    if (atEtcd) {
+      member.distrust();
+    }
+    boolean unprocessed =
+        atEtcd || (!trace.answered() && TransportRefusals.isExcludedByGoaway(status));
     boolean lost = !trace.ended() && unavailable(status, trace);
     var answer =
         new ClientException.Rejected(

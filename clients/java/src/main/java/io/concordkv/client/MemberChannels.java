@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.connect.HostResolver;
 import io.concordkv.client.internal.connect.IdleChannelRetry;
 import io.concordkv.client.internal.connect.MadeUpStatuses;
@@ -50,7 +51,6 @@ final class MemberChannels {
 
   MemberConnection connect(Endpoint endpoint) {
     var tls = secure(endpoint) ? tls(endpoint) : null;
-    boolean needsKeyspaces = !options.keyspace().isEmpty() && !options.keyspace().equals("default");
     return new MemberConnection(
         endpoint,
         slots -> channel(endpoint, tls, slots),
@@ -58,7 +58,11 @@ final class MemberChannels {
         proxy,
         dialTimeout(),
         generations,
-        needsKeyspaces);
+        needsKeyspaces());
+  }
+
+  private boolean needsKeyspaces() {
+    return !options.keyspace().isEmpty() && !options.keyspace().equals("default");
   }
 
   /// Returns the dial timeout. Zero means no separate limit, as in etcd.
@@ -77,6 +81,10 @@ final class MemberChannels {
             ? HostResolver.channel(endpoint.host())
             : HostResolver.channel(endpoint.host(), endpoint.port());
     proxy.applyTo(builder);
+    if (needsKeyspaces()) {
+      // The first interceptor runs last, so all others see the plain names of methods.
+      builder.intercept(new PrefixedPaths());
+    }
     builder.intercept(new IdleChannelRetry()).intercept(new MadeUpStatuses()).userAgent(USER_AGENT);
     slots.observe(builder, endpoint.unix());
     if (tls != null) {

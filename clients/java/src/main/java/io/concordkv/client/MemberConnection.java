@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.connect.CallTrace;
 import io.concordkv.client.internal.connect.StreamSlots;
 import io.concordkv.client.internal.failure.CallFailure;
@@ -8,7 +9,6 @@ import io.concordkv.client.internal.failure.TransportRefusals;
 import io.concordkv.client.internal.site.NearestSite;
 import io.concordkv.client.internal.site.PrimaryGenerations;
 import io.concordkv.client.internal.watch.SharedWatches;
-import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
@@ -51,12 +51,7 @@ final class MemberConnection {
   private static final Status NO_LEADER =
       Status.UNAVAILABLE.withDescription("etcdserver: no leader");
 
-  /// The reason of a failed check at a server that would ignore the keyspace of a call.
-  static final String NO_KEYSPACES =
-      "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)";
-
-  private static final Health WITHOUT_KEYSPACES =
-      new Health.Unreachable(Status.UNAVAILABLE.withDescription(NO_KEYSPACES));
+  private static final Health WITHOUT_KEYSPACES = new Health.Unreachable(PrefixedPaths.NO_KEYSPACES);
 
   private static final Metadata NEEDS_LEADER = new Metadata();
 
@@ -214,17 +209,6 @@ final class MemberConnection {
   boolean fresh() {
     return System.nanoTime() - servedNanos < FRESH_NANOS
         && channel.getState(false) == ConnectivityState.READY;
-  }
-
-  /// Whether an etcd has served a call for the keys of a keyspace. gRPC can replace the connection
-  /// between a check and a call, and a proxy can lead both to different servers.
-  boolean hasIgnoredKeyspace(MethodDescriptor<?, ?> method, CallTrace trace) {
-    var checked = checkedHeaders;
-    return needsKeyspaces
-        && !trace.hasHistory()
-        && checked != null
-        && checked.containsKey(CallTrace.HISTORY)
-        && KVGrpc.SERVICE_NAME.equals(method.getServiceName());
   }
 
   /// Has the member checked before its next call.

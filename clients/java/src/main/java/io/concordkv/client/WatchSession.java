@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.failure.CallFailure;
 import io.concordkv.client.internal.failure.ErrorNames;
 import io.concordkv.client.internal.failure.FailureText;
@@ -325,7 +326,7 @@ final class WatchSession {
     if (!served
         && !failures.isEmpty()
         && failures.values().stream()
-            .allMatch(each -> MemberConnection.NO_KEYSPACES.equals(each.getDescription()))) {
+            .allMatch(PrefixedPaths::lacksKeyspaces)) {
       throw unreachable;
     }
     interrupt(unreachable);

@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Scheduler;
@@ -415,6 +416,12 @@ public final class HostedShard implements EtcdStore {
   /// has them.
   public void observeHistories(Consumer<HistoryIds> observer) {
     loop.post(() -> stateMachine().tables().histories().observe(observer));
+  }
+
+  /// Reports the newest finalized feature on the loop, now and after each change. Only the default
+  /// shard has it.
+  public void observeFinalized(Consumer<ClusterFeature> observer) {
+    loop.post(() -> stateMachine().tables().observeFinalized(observer));
   }
 
   /// Runs `task` once a leader is known and, in the default shard, this node has published itself.

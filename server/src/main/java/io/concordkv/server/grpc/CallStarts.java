@@ -1,5 +1,6 @@
 package io.concordkv.server.grpc;
 
+import io.concordkv.edge.keyspace.PrefixedMethods;
 import io.concordkv.edge.clients.ClientConnection;
 import io.concordkv.edge.memory.KeyspaceMemory;
 import io.grpc.Attributes;
@@ -119,7 +120,7 @@ final class CallStarts {
       throw Status.UNIMPLEMENTED.withDescription(text).asException();
     }
     latestPath = path;
-    latestMethod = path.toString().substring(1);
+    latestMethod = PrefixedMethods.plain(path.toString().substring(1));
     return latestMethod;
   }
 

@@ -6,9 +6,9 @@
 ///
 /// 1. `ConnectionGate`: the budgets of files and memory, once for its connection.
 /// 2. `CallStarts`: the headers. It also looks up the method in the selected keyspace.
-/// 3. The interceptors of `ConcordServer`: `PassedClients` trusts a forwarding member,
-///    `AuthenticationGate` enforces `require-auth`, `PrimaryGate` turns clients away from a
-///    standby, and `LocalSite` names the datacenter.
+/// 3. The interceptors of `ConcordServer`: `PrefixedMethods` offers its names, `PassedClients`
+///    trusts a forwarding member, `AuthenticationGate` enforces `require-auth`, `PrimaryGate` turns
+///    clients away from a standby, and `LocalSite` names the datacenter.
 /// 4. `CertificateRoutes`, then `KeyspaceRoutes`: the call may use that keyspace, and it exists.
 /// 5. The wrappers of a service: `ShardOutages` names a failed shard, `AuditedCalls` records the
 ///    call, and `TenantAccess` or `ShardAccess` applies the access rules of the keyspace.

@@ -1,5 +1,6 @@
 package io.concordkv.node.table;
 
+import java.util.function.Consumer;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
@@ -229,6 +230,11 @@ public final class ShardTables {
             histories.ids().isKnown()
                 ? ClusterFeature.SERIES_PARTITIONS
                 : ClusterFeature.EARLY_BUMPS);
+  }
+
+  /// Tells `observer` the newest finalized feature now, and while each change is applied.
+  public void observeFinalized(Consumer<ClusterFeature> observer) {
+    upgrade.observe(observer);
   }
 
   /// Whether a table uses `feature`, or the cluster is finalized at its level.

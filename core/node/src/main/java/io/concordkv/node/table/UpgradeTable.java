@@ -1,5 +1,8 @@
 package io.concordkv.node.table;
 
+import java.util.function.Consumer;
+import java.util.List;
+import java.util.ArrayList;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.codec.ByteReader;
@@ -18,6 +21,18 @@ final class UpgradeTable implements ReplicatedTable<FinalizeUpgrade> {
   /// The newest finalized feature, or `BASE` if the cluster was never finalized.
   private ClusterFeature finalized = ClusterFeature.BASE;
 
+  private final List<Consumer<ClusterFeature>> observers = new ArrayList<>(0);
+
+  void observe(Consumer<ClusterFeature> observer) {
+    observers.add(observer);
+    observer.accept(finalized);
+  }
+
+  private void set(ClusterFeature next) {
+    finalized = next;
+    observers.forEach(observer -> observer.accept(next));
+  }
+
   @Override
   public Class<FinalizeUpgrade> commands() {
     return FinalizeUpgrade.class;
@@ -26,13 +41,13 @@ final class UpgradeTable implements ReplicatedTable<FinalizeUpgrade> {
   @Override
   public void load(Engine engine) {
     var row = engine.get(KEY);
-    finalized = row == null ? ClusterFeature.BASE : ClusterFeature.upTo(new ByteReader(row).u32());
+    set(row == null ? ClusterFeature.BASE : ClusterFeature.upTo(new ByteReader(row).u32()));
   }
 
   @Override
   public @Nullable ErrorCode apply(
       FinalizeUpgrade command, Principal by, long index, WriteBatch batch) {
-    finalized = finalized.max(command.newest());
+    set(finalized.max(command.newest()));
     batch.put(KEY, new ByteWriter().u32(finalized.level()).finish());
     return null;
   }
@@ -53,6 +68,6 @@ final class UpgradeTable implements ReplicatedTable<FinalizeUpgrade> {
   @Override
   public void reset(WriteBatch batch) {
     batch.delete(KEY);
-    finalized = ClusterFeature.BASE;
+    set(ClusterFeature.BASE);
   }
 }

@@ -14,7 +14,6 @@ public final class CallTrace extends ClientStreamTracer {
   private volatile boolean sent;
   private volatile boolean answered;
   private volatile boolean ended;
-  private volatile boolean hasHistory;
 
   /// Returns `options` for a call that this trace follows.
   public CallOptions follow(CallOptions options) {
@@ -43,11 +42,6 @@ public final class CallTrace extends ClientStreamTracer {
     return ended;
   }
 
-  /// Whether the response has the header [#HISTORY].
-  public boolean hasHistory() {
-    return hasHistory;
-  }
-
   @Override
   public void outboundMessage(int sequence) {
     sent = true;
@@ -55,7 +49,6 @@ public final class CallTrace extends ClientStreamTracer {
 
   @Override
   public void inboundHeaders(Metadata headers) {
-    hasHistory = headers.containsKey(HISTORY);
     answered = true;
   }
 

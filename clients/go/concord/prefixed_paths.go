@@ -1,0 +1,61 @@
+package concord
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+var errNoKeyspaces = errors.New("the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)")
+
+// path returns the path of a call. With a keyspace, it is one that etcd lacks, if the member has offered that.
+func (m *member) path(plain string) string {
+	if m.prefixed.Load() && strings.HasPrefix(plain, "/etcdserverpb.") {
+		return "/concordkv." + plain[1:]
+	}
+	return plain
+}
+
+// lacksPrefixedPaths tells whether an etcd has rejected a call for a keyspace.
+func lacksPrefixedPaths(err error) bool {
+	return status.Code(err) == codes.Unimplemented &&
+		strings.HasPrefix(status.Convert(err).Message(), "unknown service concordkv.etcdserverpb.")
+}
+
+// rejectedByEtcd returns the error of a call that has reached no member, and corrects its trace, which may be nil.
+func rejectedByEtcd(t *trace) error {
+	if t != nil {
+		t.sent.Store(false)
+		t.answered.Store(false)
+	}
+	return status.Error(codes.Unavailable, errNoKeyspaces.Error())
+}
+
+// prefixStream opens a stream at the path of the member.
+func (m *member) prefixStream(
+	ctx context.Context, kind *grpc.StreamDesc, connection *grpc.ClientConn, method string, open grpc.Streamer,
+	options ...grpc.CallOption,
+) (grpc.ClientStream, error) {
+	path := m.path(method)
+	stream, err := open(ctx, kind, connection, path, options...)
+	if err != nil || path == method {
+		return stream, err
+	}
+	return prefixedStream{stream}, nil
+}
+
+// prefixedStream reports the rejection of an etcd as a failed connection.
+type prefixedStream struct{ grpc.ClientStream }
+
+func (s prefixedStream) RecvMsg(message any) error {
+	err := s.ClientStream.RecvMsg(message)
+	if lacksPrefixedPaths(err) {
+		t, _ := s.Context().Value(traceKey{}).(*trace)
+		return rejectedByEtcd(t)
+	}
+	return err
+}
