@@ -14,8 +14,9 @@ chart: $(bench-jar) ## draw the charts of the ratios to etcd from docs/internals
 	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(or $(RUN),docs/internals/cluster-benchmarks.md)' \
 	  docs/images/beside-etcd.svg $(if $(RUN),,docs/images/beside-etcd-summary.svg)
 
-bench-clients: build-tests cache ## measure CPU time and memory of the clients, beside the usual etcd clients: LANGUAGES='java go' COUNT=3000 ROUNDS=3
-	@COUNT='$(COUNT)' ROUNDS='$(ROUNDS)' python3 bench/clients.py $(LANGUAGES)
+bench-breadth: build-tests cache $(if $(ETCD),,etcd) ## measure each feature through each interface, beside etcd: FEATURES=put,import INTERFACES=http,go ROUNDS=3
+	@ETCD='$(or $(ETCD),$(etcd37))' FEATURES='$(FEATURES)' INTERFACES='$(INTERFACES)' COUNT='$(COUNT)' ROUNDS='$(ROUNDS)' \
+	  python3 -B bench/breadth
 
 bench-transactions: cache $(bench-jar) ## measure transfers, hot keys and a counter, beside ETCD=path and BEFORE=path/bin/etcd
 	@export ETCD='$(ETCD)' BEFORE='$(BEFORE)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.TransactionsBench

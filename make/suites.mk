@@ -35,9 +35,9 @@ test-kafka: $(compiled) ## kill members and sinks, and compare a real Kafka brok
 	@$(call long-tests,long,SinkFailoverIT) -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
 
 etcd37 := $(CURDIR)/testing/etcd/target/etcd
-etcd: ## build etcd 3.7 and its etcdutl in testing/etcd/target; it needs Go
+etcd: ## build etcd 3.7 with etcdctl and etcdutl in testing/etcd/target; it needs Go
 	@cd testing/etcd && export GOGC=400 && go build -o target/etcd go.etcd.io/etcd/server/v3 && \
-	  go build -o target/etcdutl go.etcd.io/etcd/etcdutl/v3
+	  go build -o target/etcdctl go.etcd.io/etcd/etcdctl/v3 && go build -o target/etcdutl go.etcd.io/etcd/etcdutl/v3
 
 test-etcd: $(compiled) $(if $(ETCDS),,etcd) ## follow real clusters of etcd 3.7 with a shadow, switch and return; others: ETCDS=a/etcd,b/etcd
 	@$(call long-tests,protocol,EtcdShadow*IT) -Detcd.programs='$(or $(ETCDS),$(etcd37))'

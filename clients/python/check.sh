@@ -21,9 +21,10 @@ if ! cmp -s requirements-oldest.txt "$work/oldest/installed.txt"; then
 fi
 PATH=$tools/bin:$PATH
 python hatch_build.py
-ruff format --check --no-cache . ../../examples/failover/counter.py ../../bench/clients.py
-ruff check --no-cache . ../../examples/failover/counter.py ../../bench/clients.py
+ruff format --check --no-cache . ../../examples/failover/counter.py ../../bench/breadth
+ruff check --no-cache . ../../examples/failover/counter.py ../../bench/breadth
 mypy
+(cd ../../bench/breadth && mypy .)
 old=$(../released.sh)
 python tests/released.py "$old"
 [ "${1:-}" != --lint ] || exit 0

@@ -6,7 +6,17 @@ import { isNamed, isNetworkFailure, OverdueError, RejectedError } from "./errors
 import { isExcludedByGoaway } from "./goaway.js";
 import { type HttpProxy, route } from "./proxy.js";
 import { StreamSlots } from "./slots.js";
-import { EXCLUDED, isHttpStatus, isOfMember, isTooLarge, lacksPrefixedPaths, lostConnection, NO_KEYSPACES, NOT_SENT, REFUSED } from "./texts.js";
+import {
+  EXCLUDED,
+  isHttpStatus,
+  isOfMember,
+  isTooLarge,
+  lacksPrefixedPaths,
+  lostConnection,
+  NO_KEYSPACES,
+  NOT_SENT,
+  REFUSED,
+} from "./texts.js";
 import { security, type TlsContexts } from "./tls.js";
 import { type Limits, onAbort, Scope, settles } from "./waiting.js";
 
@@ -160,7 +170,15 @@ export class Member {
           this.served();
           resolve(answer as A);
         };
-        const call = this.#client.makeUnaryRequest(this.#path(path), () => body, decode, body, toMetadata(headers), options, done);
+        const call = this.#client.makeUnaryRequest(
+          this.#path(path),
+          () => body,
+          decode,
+          body,
+          toMetadata(headers),
+          options,
+          done,
+        );
         return call.on("metadata", (received) => {
           const own = headers["concord-keyspace"] === this.selection["concord-keyspace"];
           if (own && received.get("concord-member").length > 0) this.sharded = true;
@@ -178,7 +196,9 @@ export class Member {
   async *stream<A>(request: Request<A>, { deadline, signal }: Limits, laterMillis: number): AsyncGenerator<A> {
     const { path, decode, body, headers } = request;
     const call = await this.#start(deadline - performance.now(), signal, () =>
-      this.#client.makeServerStreamRequest(this.#path(path), () => body, decode, body, toMetadata(headers)).on("error", () => {}),
+      this.#client
+        .makeServerStreamRequest(this.#path(path), () => body, decode, body, toMetadata(headers))
+        .on("error", () => {}),
     );
     try {
       const answers: AsyncIterator<A> = call[Symbol.asyncIterator]();

@@ -1,4 +1,4 @@
-// Command cost is the load program of bench/clients.py, which describes its input.
+// Command cost is the load program of bench/breadth, whose features.py describes its input.
 package main
 
 import (
@@ -9,51 +9,28 @@ import (
 	"log"
 	"os"
 	"strconv"
-
-	clientv3 "go.etcd.io/etcd/client/v3"
-
-	"concordkv.invalid/concordkv.git/clients/go/concord"
 )
+
+var value = make([]byte, 200)
 
 // A reader waits for events, and returns their number.
 type reader func() (int, error)
 
-type calls struct {
-	put, get func() error
-	watch    func(ctx context.Context, key string) (reader, error)
+// A step is one repetition of a feature.
+type step func(number, size int) error
+
+type loads struct {
+	steps map[string]step
+	watch func(ctx context.Context, key string) (reader, error)
+	close func() error
 }
 
-func ours(ctx context.Context, endpoint string, value []byte) (calls, error) {
-	client, err := concord.Open(ctx, concord.Config{Endpoints: []string{endpoint}})
-	return calls{
-		put: func() error { _, err := client.Put(ctx, "bench", value); return err },
-		get: func() error { _, err := client.Get(ctx, "bench"); return err },
-		watch: func(ctx context.Context, key string) (reader, error) {
-			watcher, err := client.Watch(ctx, concord.Key(key))
-			return func() (int, error) { _, err := watcher.Next(ctx); return 1, err }, err
-		},
-	}, err
-}
+func failure[T any](_ T, err error) error { return err }
 
-func usual(ctx context.Context, endpoint string, value []byte) (calls, error) {
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}})
-	text := string(value)
-	return calls{
-		put: func() error { _, err := client.Put(ctx, "bench", text); return err },
-		get: func() error { _, err := client.Get(ctx, "bench"); return err },
-		watch: func(ctx context.Context, key string) (reader, error) {
-			responses := client.Watch(ctx, key, clientv3.WithCreatedNotify())
-			read := func() (int, error) { response := <-responses; return len(response.Events), response.Err() }
-			_, err := read()
-			return read, err
-		},
-	}, err
-}
-
-func (c calls) readEvents(ctx context.Context, count int) error {
+func (l loads) readEvents(ctx context.Context, count, size int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	read, err := c.watch(ctx, "bench")
+	read, err := l.watch(ctx, fmt.Sprint("value/", size))
 	fmt.Println("ready")
 	for events := 0; count > 0 && err == nil; count -= events {
 		events, err = read()
@@ -63,29 +40,39 @@ func (c calls) readEvents(ctx context.Context, count int) error {
 
 func main() {
 	ctx := context.Background()
-	open := map[string]func(context.Context, string, []byte) (calls, error){"ours": ours, "usual": usual}[os.Args[1]]
-	client, err := open(ctx, os.Args[2], make([]byte, 256))
+	open := map[string]func(context.Context, string, string) (loads, error){"ours": ours, "usual": usual}[os.Args[1]]
+	client := loads{close: func() error { return nil }}
 	var idle []reader
-	steps := map[string]func() error{"put": client.put, "get": client.get, "idle": func() error {
-		read, err := client.watch(ctx, "idle/"+strconv.Itoa(len(idle)))
+	openIdle := func(_, _ int) error {
+		read, err := client.watch(ctx, fmt.Sprint("idle/", len(idle)))
 		idle = append(idle, read)
 		return err
-	}}
-	for err == nil {
-		var load string
-		var count int
-		if _, err = fmt.Scan(&load, &count); load == "watch" {
-			err = client.readEvents(ctx, count)
-		} else {
-			for ; count > 0 && err == nil; count-- {
-				err = steps[load]()
+	}
+	for {
+		var name, first, second string
+		_, err := fmt.Scan(&name, &first, &second)
+		count, _ := strconv.Atoi(first)
+		size, _ := strconv.Atoi(second)
+		answer := "done"
+		switch step := client.steps[name]; {
+		case errors.Is(err, io.EOF):
+			return
+		case name == "use":
+			_ = client.close()
+			client, err = open(ctx, first, second)
+			client.steps["idle"] = openIdle
+		case name == "watch":
+			err = client.readEvents(ctx, count, size)
+		case step == nil:
+			answer = "none"
+		default:
+			for number := 0; number < count && err == nil; number++ {
+				err = step(number, size)
 			}
 		}
-		if err == nil {
-			fmt.Println("done")
+		if err != nil {
+			log.Fatal(err)
 		}
-	}
-	if !errors.Is(err, io.EOF) {
-		log.Fatal(err)
+		fmt.Println(answer)
 	}
 }

@@ -1,0 +1,91 @@
+"""Measures the commands that move all keys, on new members. The JVM's compilers count here."""
+
+import json
+import os
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
+
+from features import store_all, text
+from gateway import Gateway
+from processes import WORK, Command, Usage, run
+from servers import MEMBER, Server, Store, free_url
+from table import CPU_MILLIS, MEMORY, Cost, Row, Table
+
+STEPS = ("import", "export", "backup", "restore", "standby")
+KEYS = int(os.environ.get("COUNT") or 60_000)
+VALUE_BYTES = 900
+
+type Costs = dict[str, tuple[Cost, Cost]]
+"""The CPU milliseconds and the peak MiB of each step."""
+
+
+def cost_of(step: Callable[[], Usage], *servers: Server) -> tuple[Cost, Cost]:
+    before = sum(each.cpu_nanos() for each in servers)
+    usage = step()
+    nanos = sum(each.cpu_nanos() for each in servers) - before
+    peak = max((each.mib("VmHWM") for each in servers), default=None)
+    return Cost(usage.cpu_nanos / 1e6, nanos / 1e6 if servers else None), Cost(usage.peak_mib, peak)
+
+
+def follow(standby: Server) -> Usage:
+    usage = standby.concord("standby", "follow", "primary")
+    while True:
+        with closing(Gateway(standby.url)) as gateway:
+            if gateway.call("concordkv/standby/status", {}).get("complete"):
+                return usage
+        time.sleep(0.2)
+
+
+def measure_ours(steps: list[str], rows: Path, sharded: bool) -> Costs:
+    costs: Costs = {}
+    standby_url, keyspace = free_url(), f"--keyspace={'sharded' if sharded else 'default'}"
+    backups = rows.with_name(f"backups-{sharded}")
+    with closing(Server(MEMBER, f"--peer-cluster=standby={standby_url}")) as source:
+        if sharded:
+            source.create_sharded("sharded")
+        costs["import"] = cost_of(lambda: source.concord(keyspace, "import", rows, "row/{id}"), source)
+        if "export" in steps:
+            costs["export"] = cost_of(lambda: source.concord(keyspace, "export"), source)
+        if "backup" in steps or "restore" in steps:
+            costs["backup"] = cost_of(lambda: source.concord("backup", "save", backups, "--yes"), source)
+        if "restore" in steps:
+            with closing(Server(MEMBER)) as empty:
+                costs["restore"] = cost_of(lambda: empty.concord("backup", "restore", backups), empty)
+        if "standby" in steps:
+            with closing(Server(MEMBER, f"--peer-cluster=primary={source.url}", url=standby_url)) as standby:
+                costs["standby"] = cost_of(lambda: follow(standby), source, standby)
+    return costs
+
+
+def measure_etcd(etcd: Path, rows: Path) -> Costs:
+    with closing(Server(etcd)) as source, (WORK / "commands.log").open("a") as log:
+        lines = rows.read_text().splitlines()
+        store_all(Store(source), ((f"row/{number}", line) for number, line in enumerate(lines)))
+        etcdctl: Command = [etcd.with_name("etcdctl"), f"--endpoints={source.url}", "--command-timeout=1m"]
+        saved = rows.with_name("snapshot")
+        restore: Command = [etcd.with_name("etcdutl"), "snapshot", "restore", saved, f"--data-dir={saved}.d"]
+        return {
+            "export": cost_of(lambda: run([*etcdctl, "get", "--prefix", "", "-w", "json"]), source),
+            "backup": cost_of(lambda: run([*etcdctl, "snapshot", "save", saved], errors=log), source),
+            "restore": cost_of(lambda: run(restore, errors=log)),
+        }
+
+
+def measure(table: Table, steps: list[str], etcd: Path) -> None:
+    WORK.mkdir(parents=True, exist_ok=True)
+    for keys in (KEYS // 10, KEYS):
+        with tempfile.TemporaryDirectory(dir=WORK) as directory:
+            rows = Path(directory, "rows.jsonl")
+            rows.write_text("".join(json.dumps({"id": n, "about": text(VALUE_BYTES)}) + "\n" for n in range(keys)))
+            reference = measure_etcd(etcd, rows)
+            for sharded in (False, True):
+                print(f"CLI: {', '.join(steps)} of {keys:,} keys", file=sys.stderr)
+                costs = measure_ours(steps, rows, sharded)
+                for step in steps:
+                    for index, figure in enumerate((CPU_MILLIS, MEMORY)):
+                        theirs = reference[step][index] if step in reference else None
+                        table.add(Row(step, keys, "keys", sharded, figure), "CLI", costs[step][index], theirs)

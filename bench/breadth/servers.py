@@ -1,0 +1,74 @@
+"""A member of ConcordKV or etcd on loopback, with its data in a temporary directory."""
+
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import closing
+from pathlib import Path
+from typing import NamedTuple
+
+from gateway import Gateway, encoded
+from processes import ROOT, WORK, Command, Running, Usage, run
+
+CONCORD = ROOT / "bin/concord"
+MEMBER = ROOT / "bin/etcd"
+SHARDS = 8
+
+
+def free_url() -> str:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return f"http://127.0.0.1:{listener.getsockname()[1]}"
+
+
+class Server(Running):
+    def __init__(self, program: Path, *flags: str, url: str = "", keyspaces: tuple[str, ...] = ()) -> None:
+        """Each of the `keyspaces` gets a port, for the clients of etcd."""
+        WORK.mkdir(parents=True, exist_ok=True)
+        self.url, peer = url or free_url(), free_url()
+        self.ports = {"default": self.url} | {name: free_url() for name in keyspaces}
+        self._data = tempfile.TemporaryDirectory(dir=WORK)
+        command: Command = [program, *flags, *(f"--keyspace-listen={name}={self.ports[name]}" for name in keyspaces)]
+        command += [f"--listen-client-urls={self.url}", f"--advertise-client-urls={self.url}"]
+        command += [f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}"]
+        command += [f"--initial-cluster=default={peer}", f"--data-dir={self._data.name}/d"]
+        with (WORK / "servers.log").open("a") as log:
+            super().__init__(subprocess.Popen(command, stdout=log, stderr=log, text=True))
+        while not self._serves():
+            if self.process.poll() is not None:
+                sys.exit(f"{program} has stopped; see {log.name}")
+            time.sleep(0.1)
+
+    def _serves(self) -> bool:
+        try:
+            with closing(Gateway(self.url)) as gateway:
+                return bool(gateway.call("kv/range", {"key": encoded("k")}))
+        except OSError:
+            return False
+
+    def concord(self, *words: str | Path) -> Usage:
+        with (WORK / "commands.log").open("a") as log:
+            return run([CONCORD, f"--endpoints={self.url}", *words], errors=log)
+
+    def create_sharded(self, name: str) -> None:
+        self.concord("keyspace", "create", name, f"--shards={SHARDS}", "--by=hash:tag")
+
+    def close(self) -> None:
+        super().close()
+        self._data.cleanup()
+
+
+class Store(NamedTuple):
+    """A keyspace of a server."""
+
+    server: Server
+    keyspace: str = "default"
+
+    @property
+    def port(self) -> str:
+        return self.server.ports[self.keyspace]
+
+    @property
+    def sharded(self) -> bool:
+        return self.keyspace.startswith("sharded")
