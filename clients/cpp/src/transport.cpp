@@ -108,12 +108,13 @@ bool is_unprocessed(const std::string& text) {
   return text.starts_with("failed to connect to all addresses") || text.starts_with("DNS resolution failed");
 }
 
-Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
+/// @param prefixed whether the member has offered the paths that etcd lacks
+Status convert(const grpc::Status& status, const grpc::ClientContext& context, bool prefixed) {
   if (status.ok()) {
     return {.answered = true};
   }
   const auto& text = status.error_message();
-  if (status.error_code() == grpc::UNIMPLEMENTED && text.starts_with("unknown service concordkv.etcdserverpb.")) {
+  if (prefixed && status.error_code() == grpc::UNIMPLEMENTED && text.starts_with("unknown service concordkv.")) {
     return no_keyspaces();
   }
   const auto trailer = value_in(context.GetServerTrailingMetadata(), "concord-error");
@@ -132,6 +133,12 @@ Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
       .answered = !trailer.empty() || sent_by_server(status),
       .unsent = trailer.empty() && status.error_code() == grpc::UNAVAILABLE && is_unprocessed(text)};
 }
+
+struct Path {
+  std::string text;
+  /// Whether the member has offered the paths that etcd lacks.
+  bool prefixed;
+};
 
 /// What happens when an operation of gRPC ends. Its address is the tag of the operation.
 using Completion = std::function<void(bool)>;
@@ -206,21 +213,22 @@ class Exchange final : public UnaryCall {
         stepped_([this](bool success) { step(success); }),
         finished_([this](bool) { finish(); }) {}
 
-  void start(std::shared_ptr<Exchange> self, Stub& stub, const std::string& method, const MessageLite& request,
+  void start(std::shared_ptr<Exchange> self, Stub& stub, const Path& path, const MessageLite& request,
              const Headers& headers, TimePoint deadline) {
     self_ = std::move(self);
+    prefixed_ = path.prefixed;
     context_.set_deadline(monotonic(deadline));
     set_headers(context_, headers);
     if ((*open_)++ >= assured_streams) {
       phase_ = Phase::held;
       held_.reset(request.New());
       held_->CheckTypeAndMergeFrom(request);
-      stream_ = stub.PrepareCall(&context_, method, poller_.queue());
+      stream_ = stub.PrepareCall(&context_, path.text, poller_.queue());
       poller_.begin_call();
       stream_->StartCall(&stepped_);
       return;
     }
-    reader_ = stub.PrepareUnaryCall(&context_, method, request, poller_.queue());
+    reader_ = stub.PrepareUnaryCall(&context_, path.text, request, poller_.queue());
     poller_.begin_call();
     reader_->StartCall();
     reader_->Finish(answer_.get(), &grpc_status_, &finished_);
@@ -270,7 +278,7 @@ class Exchange final : public UnaryCall {
   void finish() {
     const auto self = std::move(self_);
     --*open_;
-    status_ = convert(grpc_status_, context_);
+    status_ = convert(grpc_status_, context_, prefixed_);
     if (waits_for_stream() && !status_.unsent) {
       status_ = no_free_stream();
     } else if (unanswered_ && grpc_status_.ok()) {
@@ -310,6 +318,7 @@ class Exchange final : public UnaryCall {
   bool unanswered_ = false;
   std::shared_ptr<Exchange> self_;
   grpc::Status grpc_status_;
+  bool prefixed_ = false;
   Status status_;
   std::atomic<bool> done_ = false;
 };
@@ -327,10 +336,11 @@ class StreamExchange final : public RequestStream {
         read_([this](bool success) { read_done(success); }),
         finished_([this](bool) { finish_done(); }) {}
 
-  void start(std::shared_ptr<StreamExchange> self, Stub& stub, const std::string& method, const Headers& headers) {
+  void start(std::shared_ptr<StreamExchange> self, Stub& stub, const Path& path, const Headers& headers) {
     self_ = std::move(self);
+    prefixed_ = path.prefixed;
     set_headers(context_, headers);
-    stream_ = stub.PrepareCall(&context_, method, poller_.queue());
+    stream_ = stub.PrepareCall(&context_, path.text, poller_.queue());
     poller_.begin_call();
     stream_->StartCall(&started_);
   }
@@ -409,7 +419,7 @@ class StreamExchange final : public RequestStream {
 
   void finish_done() {
     const auto self = std::move(self_);
-    std::exchange(listener_, nullptr)->ended(convert(grpc_status_, context_));
+    std::exchange(listener_, nullptr)->ended(convert(grpc_status_, context_, prefixed_));
     poller_.end_call();
   }
 
@@ -441,6 +451,7 @@ class StreamExchange final : public RequestStream {
   std::unique_ptr<grpc::ClientAsyncReaderWriter<MessageLite, MessageLite>> stream_;
   std::shared_ptr<StreamExchange> self_;
   grpc::Status grpc_status_;
+  bool prefixed_ = false;
 
   std::mutex mutex_;
   std::deque<std::unique_ptr<MessageLite>> outbox_;
@@ -492,9 +503,10 @@ class GrpcConnections final : public Connections {
   void use_prefixed_paths() noexcept override { prefixed_ = true; }
 
  private:
-  [[nodiscard]] std::string path(std::string_view plain) const {
-    return prefixed_ && plain.starts_with("/etcdserverpb.") ? std::string("/concordkv.").append(plain.substr(1))
-                                                            : std::string(plain);
+  [[nodiscard]] Path path(std::string_view plain) const {
+    const bool prefixed = prefixed_;
+    const bool renamed = prefixed && plain.starts_with("/etcdserverpb.");
+    return {renamed ? std::string("/concordkv.").append(plain.substr(1)) : std::string(plain), prefixed};
   }
 
   std::size_t next() { return next_.fetch_add(1, std::memory_order_relaxed) % pollers_->size(); }

@@ -246,7 +246,7 @@ func (h traceHandler) failFast(
 	case lacksStatus(err):
 		t.answered.Store(false) // as after a lost connection
 		err = errNoStatus
-	case lacksPrefixedPaths(err):
+	case h.member.reachedEtcd(err):
 		err = rejectedByEtcd(t)
 	case err == nil || t.answered.Load():
 	case t.refused.Load():

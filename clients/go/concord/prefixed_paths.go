@@ -20,10 +20,10 @@ func (m *member) path(plain string) string {
 	return plain
 }
 
-// lacksPrefixedPaths tells whether an etcd has rejected a call for a keyspace.
-func lacksPrefixedPaths(err error) bool {
-	return status.Code(err) == codes.Unimplemented &&
-		strings.HasPrefix(status.Convert(err).Message(), "unknown service concordkv.etcdserverpb.")
+// reachedEtcd tells whether an etcd has rejected a call for a keyspace.
+func (m *member) reachedEtcd(err error) bool {
+	return status.Code(err) == codes.Unimplemented && m.prefixed.Load() &&
+		strings.HasPrefix(status.Convert(err).Message(), "unknown service concordkv.")
 }
 
 // rejectedByEtcd returns the error of a call that has reached no member, and corrects its trace, which may be nil.
@@ -40,20 +40,22 @@ func (m *member) prefixStream(
 	ctx context.Context, kind *grpc.StreamDesc, connection *grpc.ClientConn, method string, open grpc.Streamer,
 	options ...grpc.CallOption,
 ) (grpc.ClientStream, error) {
-	path := m.path(method)
-	stream, err := open(ctx, kind, connection, path, options...)
-	if err != nil || path == method {
+	stream, err := open(ctx, kind, connection, m.path(method), options...)
+	if err != nil || !m.prefixed.Load() {
 		return stream, err
 	}
-	return prefixedStream{stream}, nil
+	return prefixedStream{stream, m}, nil
 }
 
 // prefixedStream reports the rejection of an etcd as a failed connection.
-type prefixedStream struct{ grpc.ClientStream }
+type prefixedStream struct {
+	grpc.ClientStream
+	member *member
+}
 
 func (s prefixedStream) RecvMsg(message any) error {
 	err := s.ClientStream.RecvMsg(message)
-	if lacksPrefixedPaths(err) {
+	if s.member.reachedEtcd(err) {
 		t, _ := s.Context().Value(traceKey{}).(*trace)
 		return rejectedByEtcd(t)
 	}

@@ -1,7 +1,7 @@
 """The load program of bench/breadth, whose features.py describes its input.
 
-The argument `ours` selects AsyncClient, `blocking` selects Client, and `usual` selects aetcd. The first two run the same
-steps: a blocking call has already ended when `settle` gets its result.
+The argument `ours` selects AsyncClient, `blocking` selects Client, and `usual` selects aetcd. The first two run the
+same steps: a blocking call has already ended when `settle` gets its result.
 """
 
 import asyncio

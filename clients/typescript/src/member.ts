@@ -11,7 +11,7 @@ import {
   isHttpStatus,
   isOfMember,
   isTooLarge,
-  lacksPrefixedPaths,
+  lacksOwnServices,
   lostConnection,
   NO_KEYSPACES,
   NOT_SENT,
@@ -229,7 +229,7 @@ export class Member {
   failure(error: grpc.ServiceError): RejectedError {
     this.#freshUntil = 0;
     this.#noteOffer(error.metadata);
-    if (lacksPrefixedPaths(error.details)) return this.#unusable(NO_KEYSPACES);
+    if (this.#prefixed && lacksOwnServices(error.details)) return this.#unusable(NO_KEYSPACES);
     if (isTooLarge(error.details)) {
       return new RejectedError(TOO_LARGE, grpc.status.RESOURCE_EXHAUSTED, this.endpoint.text);
     }

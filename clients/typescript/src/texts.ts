@@ -66,9 +66,9 @@ export function isHttpStatus(text: string): boolean {
   return text.startsWith("Received HTTP status code ");
 }
 
-/** Whether an etcd has rejected a call for a keyspace. */
-export function lacksPrefixedPaths(text: string): boolean {
-  return text.startsWith("unknown service concordkv.etcdserverpb.");
+/** Whether an etcd has rejected a path of ConcordKV. */
+export function lacksOwnServices(text: string): boolean {
+  return text.startsWith("unknown service concordkv.");
 }
 
 export function isTooLarge(text: string): boolean {

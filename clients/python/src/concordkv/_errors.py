@@ -164,9 +164,9 @@ def may_have_executed(error: RejectedError) -> bool:
     )
 
 
-def lacks_prefixed_paths(error: RejectedError) -> bool:
-    """Whether an etcd has rejected a call for a keyspace."""
-    return error.code == StatusCode.UNIMPLEMENTED and error.reason.startswith("unknown service concordkv.etcdserverpb.")
+def lacks_own_services(error: RejectedError) -> bool:
+    """Whether an etcd has rejected a path of ConcordKV."""
+    return error.code == StatusCode.UNIMPLEMENTED and error.reason.startswith("unknown service concordkv.")
 
 
 def is_network_failure(error: RejectedError) -> bool:

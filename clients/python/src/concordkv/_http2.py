@@ -28,7 +28,7 @@ from h2.settings import SettingCodes
 from hpack import NeverIndexedHeaderTuple
 from hyperframe.frame import Frame, GoAwayFrame
 
-from ._errors import NO_KEYSPACES, NotSentError, RejectedError, lacks_prefixed_paths
+from ._errors import NotSentError, RejectedError
 
 type Headers = Sequence[tuple[str, str]]
 
@@ -335,8 +335,6 @@ class Connection(asyncio.Protocol):
                 # gRPC may omit the padding, and the decoder ignores an excess.
                 failure.key = b64decode(fields.get("concord-key-bin", "") + "==")
                 failure.ttl = int(ttl) if (ttl := fields.get("concord-ttl", "")).isdecimal() else None
-                if lacks_prefixed_paths(failure):
-                    failure = NotSentError(NO_KEYSPACES, self.endpoint)
             self.end(call, failure, call.sending)
         elif status == "413":
             self.end(call, self.error(_TOO_LARGE, StatusCode.RESOURCE_EXHAUSTED), True)

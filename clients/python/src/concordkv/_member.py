@@ -9,7 +9,7 @@ from google.protobuf.message import Message
 from grpc import StatusCode
 
 from ._dial import Dialer
-from ._errors import NO_KEYSPACES, NotSentError, RejectedError, is_network_failure
+from ._errors import NO_KEYSPACES, NotSentError, RejectedError, is_network_failure, lacks_own_services
 from ._http2 import Call, Connection, Headers
 from ._method import Method
 from ._options import Endpoint
@@ -149,9 +149,9 @@ class Member:
         return self.failed(RejectedError("no response in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text))
 
     def failed(self, error: RejectedError) -> RejectedError:
-        """Has the member checked before its next request."""
+        """Has the member checked before its next request, and returns the error to raise."""
         self._fresh_until = 0
-        return error
+        return NotSentError(NO_KEYSPACES, self.endpoint.text) if self._prefixed and lacks_own_services(error) else error
 
     async def check(self) -> RejectedError | None:
         """Connects, and returns why the member cannot serve. Concurrent callers share one check."""

@@ -71,8 +71,9 @@ public final class PrefixedPaths implements ClientInterceptor {
     }
   }
 
-  private static boolean isRejectedByEtcd(Status status) {
-    return status.getCode() == Status.Code.UNIMPLEMENTED
-        && String.valueOf(status.getDescription()).startsWith("unknown service " + PREFIX + ETCD);
+  private boolean isRejectedByEtcd(Status status) {
+    return offered
+        && status.getCode() == Status.Code.UNIMPLEMENTED
+        && String.valueOf(status.getDescription()).startsWith("unknown service " + PREFIX);
   }
 }
