@@ -6,13 +6,13 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 from features import store_all, text
 from gateway import Gateway
 from processes import WORK, Command, Usage, run
-from servers import MEMBER, Server, Store, free_url
+from servers import MEMBER, PATIENCE_SECONDS, Server, Store, free_url
 from table import CPU_MILLIS, MEMORY, Cost, Row, Table
 
 STEPS = ("import", "export", "backup", "restore", "standby")
@@ -32,19 +32,31 @@ def cost_of(step: Callable[[], Usage], *servers: Server) -> tuple[Cost, Cost]:
 
 
 def follow(standby: Server) -> Usage:
-    usage = standby.concord("standby", "follow", "primary")
-    while True:
-        with closing(Gateway(standby.url)) as gateway:
-            if gateway.call("concordkv/standby/status", {}).get("complete"):
-                return usage
-        time.sleep(0.2)
+    usage, deadline = standby.concord("standby", "follow", "primary"), time.monotonic() + 10 * PATIENCE_SECONDS
+    with closing(Gateway(standby.url)) as gateway:
+        while not (status := gateway.call("concordkv/standby/status", {})).get("complete"):
+            if time.monotonic() > deadline:
+                sys.exit(f"the standby has no copy: {status}")
+            time.sleep(0.2)
+    return usage
+
+
+def start_pair(stack: ExitStack) -> tuple[Server, Server]:
+    """Returns a primary, and its future standby. A new cluster serves only after its peer has responded."""
+    urls = free_url(), free_url()
+    primary = stack.enter_context(closing(Server(MEMBER, f"--peer-cluster=standby={urls[1]}", url=urls[0])))
+    standby = stack.enter_context(closing(Server(MEMBER, f"--peer-cluster=primary={urls[0]}", url=urls[1])))
+    primary.await_start()
+    return primary, standby
 
 
 def measure_ours(steps: list[str], rows: Path, sharded: bool) -> Costs:
     costs: Costs = {}
-    standby_url, keyspace = free_url(), f"--keyspace={'sharded' if sharded else 'default'}"
-    backups = rows.with_name(f"backups-{sharded}")
-    with closing(Server(MEMBER, f"--peer-cluster=standby={standby_url}")) as source:
+    keyspace, backups = f"--keyspace={'sharded' if sharded else 'default'}", rows.with_name(f"backups-{sharded}")
+    with ExitStack() as stack:
+        source, standby = (
+            start_pair(stack) if "standby" in steps else (stack.enter_context(closing(Server(MEMBER))), None)
+        )
         if sharded:
             source.create_sharded("sharded")
         costs["import"] = cost_of(lambda: source.concord(keyspace, "import", rows, "row/{id}"), source)
@@ -55,9 +67,8 @@ def measure_ours(steps: list[str], rows: Path, sharded: bool) -> Costs:
         if "restore" in steps:
             with closing(Server(MEMBER)) as empty:
                 costs["restore"] = cost_of(lambda: empty.concord("backup", "restore", backups), empty)
-        if "standby" in steps:
-            with closing(Server(MEMBER, f"--peer-cluster=primary={source.url}", url=standby_url)) as standby:
-                costs["standby"] = cost_of(lambda: follow(standby), source, standby)
+        if standby:
+            costs["standby"] = cost_of(lambda: follow(standby), source, standby)
     return costs
 
 

@@ -15,6 +15,7 @@ from processes import ROOT, WORK, Command, Running, Usage, run
 CONCORD = ROOT / "bin/concord"
 MEMBER = ROOT / "bin/etcd"
 SHARDS = 8
+PATIENCE_SECONDS = 60
 
 
 def free_url() -> str:
@@ -24,7 +25,7 @@ def free_url() -> str:
 
 class Server(Running):
     def __init__(self, program: Path, *flags: str, url: str = "", keyspaces: tuple[str, ...] = ()) -> None:
-        """Each of the `keyspaces` gets a port, for the clients of etcd."""
+        """Each of the `keyspaces` gets a port, for the clients of etcd. With a `url`, it does not await the start."""
         WORK.mkdir(parents=True, exist_ok=True)
         self.url, peer = url or free_url(), free_url()
         self.ports = {"default": self.url} | {name: free_url() for name in keyspaces}
@@ -35,9 +36,15 @@ class Server(Running):
         command += [f"--initial-cluster=default={peer}", f"--data-dir={self._data.name}/d"]
         with (WORK / "servers.log").open("a") as log:
             super().__init__(subprocess.Popen(command, stdout=log, stderr=log, text=True))
+        if not url:
+            self.await_start()
+
+    def await_start(self) -> None:
+        deadline = time.monotonic() + PATIENCE_SECONDS
         while not self._serves():
-            if self.process.poll() is not None:
-                sys.exit(f"{program} has stopped; see {log.name}")
+            if self.process.poll() is not None or time.monotonic() > deadline:
+                self.close()
+                sys.exit(f"a server has not started; see {WORK}/servers.log")
             time.sleep(0.1)
 
     def _serves(self) -> bool:
