@@ -3,6 +3,7 @@
 docs/internals/cluster-benchmarks.md describes the variables and the method.
 """
 
+import atexit
 import os
 import sys
 from collections.abc import Collection
@@ -29,11 +30,11 @@ def main() -> None:
         if not os.access(program, os.X_OK):
             sys.exit(f"{program} is missing; without ETCD=, `make bench-breadth` builds all three programs of etcd")
     table = Table([INTERFACES[name].title for name in interfaces])
+    atexit.register(table.print)  # A failure keeps the figures so far.
     if selected := [CALLS[name] for name in features if name in CALLS]:
         calls.measure(table, selected, [INTERFACES[name] for name in interfaces], etcd)
     if "cli" in interfaces and (steps := [name for name in features if name in bulk.STEPS]):
         bulk.measure(table, steps, etcd)
-    table.print()
 
 
 main()

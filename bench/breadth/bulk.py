@@ -73,8 +73,7 @@ def measure_ours(steps: list[str], rows: Path, sharded: bool) -> Costs:
 
 
 def measure_etcd(etcd: Path, rows: Path) -> Costs:
-    with closing(Server(etcd)) as source, (WORK / "commands.log").open("a") as log:
-        lines = rows.read_text().splitlines()
+    with closing(Server(etcd)) as source, (WORK / "commands.log").open("a") as log, rows.open() as lines:
         store_all(Store(source), ((f"row/{number}", line) for number, line in enumerate(lines)))
         etcdctl: Command = [etcd.with_name("etcdctl"), f"--endpoints={source.url}", "--command-timeout=1m"]
         saved = rows.with_name("snapshot")
@@ -91,7 +90,9 @@ def measure(table: Table, steps: list[str], etcd: Path) -> None:
     for keys in (KEYS // 10, KEYS):
         with tempfile.TemporaryDirectory(dir=WORK) as directory:
             rows = Path(directory, "rows.jsonl")
-            rows.write_text("".join(json.dumps({"id": n, "about": text(VALUE_BYTES)}) + "\n" for n in range(keys)))
+            # The peak memory of a command is at least that of this process, so it never holds all rows.
+            with rows.open("w") as file:
+                file.writelines(json.dumps({"id": n, "about": text(VALUE_BYTES)}) + "\n" for n in range(keys))
             reference = measure_etcd(etcd, rows)
             for sharded in (False, True):
                 print(f"CLI: {', '.join(steps)} of {keys:,} keys", file=sys.stderr)

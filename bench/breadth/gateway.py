@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import secrets
 from base64 import b64encode
 from collections.abc import Iterable
 from http.client import HTTPConnection, HTTPResponse
@@ -26,22 +27,25 @@ class Gateway:
     def __init__(self, url: str) -> None:
         self._connection = HTTPConnection(url.removeprefix("http://"), timeout=60)
 
-    def open(self, path: str, request: Json, **headers: str) -> HTTPResponse:
-        self._connection.request("POST", f"/v3/{path}", json.dumps(request).encode(), headers)
+    def open(self, path: str, request: Json) -> HTTPResponse:
+        self._connection.request("POST", f"/v3/{path}", json.dumps(request).encode())
         response = self._connection.getresponse()
         if response.status != 200:
             raise OSError(f"{path} has failed: {response.read().decode()}")
         return response
 
-    def call(self, path: str, request: Json, **headers: str) -> Json:
-        response: Json = json.load(self.open(path, request, **headers))
+    def call(self, path: str, request: Json) -> Json:
+        response: Json = json.load(self.open(path, request))
         return response
+
+    def commit(self, writes: list[Json]) -> None:
+        self.call("concordkv/store/commit", {"writes": writes, "idempotency_key": encoded(secrets.token_hex(8))})
 
     def put_all(self, pairs: Iterable[tuple[str, str]], sharded: bool) -> None:
         """Stores the pairs in batches. Only `Store` writes a batch to several shards."""
         for batch in itertools.batched(pairs, 100, strict=False):
             if sharded:
-                self.call("concordkv/store/commit", {"writes": [{"put": pair(*each)} for each in batch]})
+                self.commit([{"put": pair(*each)} for each in batch])
             else:
                 self.call("kv/txn", {"success": [{"request_put": pair(*each)} for each in batch]})
 

@@ -2,7 +2,6 @@
 
 import sys
 import time
-import uuid
 from collections.abc import Callable
 from contextlib import closing
 
@@ -34,8 +33,7 @@ class Loads:
         assert self._call("kv/txn", {"compare": [missing], "success": puts})["succeeded"]
 
     def add(self, _: int, size: int) -> None:
-        writes = [{"add": {"key": encoded(f"counter/{n}"), "delta": 1}} for n in range(size)]
-        self._call("concordkv/store/commit", {"writes": writes}, **{"Idempotency-Key": uuid.uuid4().hex})
+        self._gateway.commit([{"add": {"key": encoded(f"counter/{n}"), "delta": 1}} for n in range(size)])
 
     def lease(self, _: int, size: int) -> None:
         lease = self._call("lease/grant", {"TTL": 60})["ID"]

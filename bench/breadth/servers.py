@@ -29,8 +29,9 @@ class Server(Running):
         WORK.mkdir(parents=True, exist_ok=True)
         self.url, peer = url or free_url(), free_url()
         self.ports = {"default": self.url} | {name: free_url() for name in keyspaces}
+        ports = ",".join(f"{name}={self.ports[name]}" for name in keyspaces)
         self._data = tempfile.TemporaryDirectory(dir=WORK)
-        command: Command = [program, *flags, *(f"--keyspace-listen={name}={self.ports[name]}" for name in keyspaces)]
+        command: Command = [program, *flags, *([f"--keyspace-listen={ports}"] if keyspaces else [])]
         command += [f"--listen-client-urls={self.url}", f"--advertise-client-urls={self.url}"]
         command += [f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}"]
         command += [f"--initial-cluster=default={peer}", f"--data-dir={self._data.name}/d"]
