@@ -317,7 +317,7 @@ public final class Node {
         stopped.run();
       } else {
         // The last transfer can end within other work that still needs the log, such as a removal.
-        parts.shards.leaveLeadership(() -> loop.post(end));
+        parts.shards.leaveLeadership(() -> loop.post(() -> parts.syncLog(loop, end)));
       }
     });
   }

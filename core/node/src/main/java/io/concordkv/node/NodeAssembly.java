@@ -3,6 +3,7 @@ package io.concordkv.node;
 import static io.concordkv.node.protocol.NodeComponent.sweeping;
 
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.wiring.LateBound;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.HistoryRetention;
@@ -53,6 +54,9 @@ import java.util.stream.Stream;
 /// stop. On the loop.
 final class NodeAssembly {
   private static final Duration SWEEP = Duration.ofMillis(100);
+
+  /// The time that a stop waits for its sync of the log.
+  private static final Duration LAST_SYNC = Duration.ofSeconds(1);
 
   final MemberIdentity identity;
 
@@ -250,6 +254,21 @@ final class NodeAssembly {
 
   boolean isClosed() {
     return closed;
+  }
+
+  /// Makes the commit index durable for tools that read the log, and runs `then` once. It does not
+  /// wait long for a disk that hangs.
+  void syncLog(Scheduler loop, Runnable then) {
+    if (closed || host.log().isHalted()) {
+      then.run();
+      return;
+    }
+    var late = loop.after(LAST_SYNC, then);
+    host.log()
+        .sync(() -> {
+          late.cancel();
+          loop.post(then);
+        });
   }
 
   /// Stops the components, and then closes the parts that they use.

@@ -249,7 +249,7 @@ public final class ReplicaHost implements AutoCloseable {
       tickGroups(count);
     }
     transport.flush();
-    log.syncLeftovers();
+    log.syncLeftovers(count);
     var work = periodicWork;
     workTicks -= count;
     if (work != null && workTicks <= 0) {

@@ -10,6 +10,7 @@ import io.concordkv.storage.wal.Wal;
 import io.concordkv.storage.wal.WalDamage;
 import io.concordkv.storage.wal.WalScrub;
 import io.concordkv.storage.wal.WalTail;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// A segment is deleted only when no group needs it. A group that has records but is not started
 /// needs all segments.
 public final class SharedLog {
+  private static final Duration LEFTOVER_DELAY = Duration.ofSeconds(1);
+
   final Wal wal;
   private final HostConfig config;
   private final ReplicaTombstones tombstones = new ReplicaTombstones();
@@ -49,6 +52,12 @@ public final class SharedLog {
 
   /// Whether a group has released records since the last attempt to delete segments.
   private boolean freed;
+
+  /// The end of the log at the last tick.
+  private long lastEnd;
+
+  /// The number of ticks since that end has changed.
+  private long quietTicks;
 
   /// Opens and reads the log. Blocks.
   SharedLog(Env env, HostConfig config) {
@@ -267,10 +276,15 @@ public final class SharedLog {
   }
 
   /// The commit index is written without its own sync and becomes durable with the next one. After
-  /// a time without writes it is synced anyway, so that a restart or a tool that reads the log
-  /// knows the committed entries.
-  void syncLeftovers() {
-    if (wal.durable() < wal.end()) {
+  /// [#LEFTOVER_DELAY] without writes it is synced anyway, so that a restart or a tool that reads
+  /// the log knows the committed entries.
+  ///
+  /// @param ticks the number of ticks since the last call
+  void syncLeftovers(int ticks) {
+    quietTicks = wal.end() == lastEnd ? quietTicks + ticks : 0;
+    lastEnd = wal.end();
+    if (wal.durable() < wal.end()
+        && quietTicks * config.tick().toNanos() >= LEFTOVER_DELAY.toNanos()) {
       wal.sync(wal.end(), () -> {});
     }
   }

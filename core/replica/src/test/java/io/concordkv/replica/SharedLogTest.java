@@ -66,6 +66,22 @@ final class SharedLogTest {
   }
 
   @Test
+  void the_commit_index_gets_a_sync_of_its_own_only_after_a_second_without_writes() {
+    var life = new Life();
+    life.propose(life.busyReplica, life.busy, "first");
+    simulation.runFor(Duration.ofSeconds(2));
+    long before = simulation.disk("n").syncs();
+
+    for (int i = 0; i < 5; i++) {
+      life.propose(life.busyReplica, life.busy, "slow-" + i);
+      simulation.runFor(Duration.ofMillis(500));
+    }
+    assertThat(simulation.disk("n").syncs() - before).isEqualTo(5);
+    simulation.runFor(Duration.ofSeconds(1));
+    assertThat(simulation.disk("n").syncs() - before).isEqualTo(6);
+  }
+
+  @Test
   void the_log_is_kept_as_long_as_one_of_its_groups_needs_it() {
     var life = new Life();
     life.idle.flushes = false;
