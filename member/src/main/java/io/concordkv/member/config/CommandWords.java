@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 ///
 /// @param operands the words that are not flags
 /// @param flags values by name, without dashes; of a repeated flag the last one counts, but
-///   `--endpoints` add up
+///   `--endpoints` and the lists of [GoFlags] add up
 public record CommandWords(List<String> operands, Map<String, String> flags) {
   /// @param isSwitch whether a flag takes no value
   /// @throws ConfigException if a flag lacks its value
@@ -46,8 +46,11 @@ public record CommandWords(List<String> operands, Map<String, String> flags) {
   }
 
   private void put(String name, String value) {
-    flags.merge(
-        name, value, (earlier, _) -> name.equals("endpoints") ? earlier + "," + value : value);
+    if (name.equals("endpoints")) {
+      flags.merge(name, value, (earlier, _) -> earlier + "," + value);
+    } else {
+      GoFlags.put(flags, name, value);
+    }
   }
 
   /// Splits the words of a server's command line. `switches` names further flags without a value.

@@ -3,10 +3,14 @@ package io.concordkv.member.config;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /// Parses flags in the syntax of Go programs: `--f=v`, `--f v`, and both with one dash. Of a
-/// repeated flag the last one counts.
+/// repeated flag the last one counts, as in etcd. Only the [#LISTS] add up.
 final class GoFlags {
+  /// The lists of named items that etcd lacks. An empty value removes the earlier items.
+  private static final Set<String> LISTS = Set.of("keyspace-listen", "backup-target");
+
   private GoFlags() {}
 
   static Map<String, String> parse(List<String> arguments) {
@@ -31,17 +35,23 @@ final class GoFlags {
         throw new ConfigException("unknown flag --" + name + NameSuggestion.hint(name, "--"));
       }
       if (equals >= 0) {
-        flags.put(name, text.substring(equals + 1));
+        put(flags, name, text.substring(equals + 1));
       } else if (UnsupportedFlags.isSwitch(name)) {
         flags.put(name, "true");
       } else if (i + 1 < arguments.size()) {
         i++;
-        flags.put(name, arguments.get(i));
+        put(flags, name, arguments.get(i));
       } else {
         throw new ConfigException("flag --" + name + " needs a value");
       }
     }
     return flags;
+  }
+
+  static void put(Map<String, String> flags, String name, String value) {
+    boolean adds = LISTS.contains(name) && !value.isEmpty();
+    flags.merge(
+        name, value, (earlier, _) -> adds && !earlier.isEmpty() ? earlier + "," + value : value);
   }
 
   static boolean known(String key) {

@@ -68,6 +68,16 @@ final class ServerSettingsTest {
     assertThat(options("-name=d").name()).isEqualTo("d");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"keyspace-listen", "backup-target"})
+  void repeated_lists_of_named_items_add_up(String name) {
+    var flags =
+        List.of("--" + name + "=old=0", "--" + name + "=", "--" + name, "a=1", "-" + name + "=b=2");
+
+    assertThat(GoFlags.parse(flags)).isEqualTo(Map.of(name, "a=1,b=2"));
+    assertThat(CommandWords.ofServer(flags).flags()).isEqualTo(Map.of(name, "a=1,b=2"));
+  }
+
   @Test
   void flags_precede_variables_and_variables_precede_the_file(@TempDir Path directory)
       throws IOException {
