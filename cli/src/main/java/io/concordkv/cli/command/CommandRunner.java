@@ -56,10 +56,12 @@ public final class CommandRunner {
   }
 
   /// Configures `line` and its subcommands to take arguments literally. By default, picocli
-  /// replaces `@file` with the words of that file. Of a repeated option, the last value counts.
+  /// replaces `@file` with the words of that file, and refuses a value that is the name of a
+  /// command. Of a repeated option, the last value counts.
   public static CommandLine literal(CommandLine line) {
     return line.setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
+        .setAllowSubcommandsAsOptionParameters(true)
         .registerConverter(Boolean.class, CommandRunner::toBoolean)
         .registerConverter(boolean.class, CommandRunner::toBoolean);
   }

@@ -79,6 +79,8 @@ final class CommandRunnerTest {
     "w k, watch",
     "WATC k, watch",
     "--endpoints w -w json --hex wat k, watch",
+    "--keyspace=series series list, series",
+    "--user index get k, get",
     "watche, watchers",
     "do, downgrade",
     "doc, doctor"
