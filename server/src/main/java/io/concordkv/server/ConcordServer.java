@@ -1,6 +1,5 @@
 package io.concordkv.server;
 
-import io.concordkv.edge.keyspace.PrefixedMethods;
 import io.concordkv.base.Check;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
@@ -22,6 +21,7 @@ import io.concordkv.edge.health.StoreHealth;
 import io.concordkv.edge.keyspace.HostedKeyspaces;
 import io.concordkv.edge.keyspace.KeyspaceMethods;
 import io.concordkv.edge.keyspace.KeyspaceSelector;
+import io.concordkv.edge.keyspace.PrefixedMethods;
 import io.concordkv.edge.keyspace.RequestProxy;
 import io.concordkv.edge.local.LocalMethods;
 import io.concordkv.edge.metrics.CallCounts;
@@ -171,7 +171,12 @@ public final class ConcordServer implements AutoCloseable {
     var setUp = new AuthenticationGate(node.defaultShard().access(), config.auth().required());
     // The documentation of the package `server.call` lists all checks of a call in their order.
     List<ServerInterceptor> interceptors =
-        List.of(new PrefixedMethods(node.defaultShard()), others.clients(), setUp, assembled.primaryGate(), assembled.site());
+        List.of(
+            new PrefixedMethods(node.defaultShard()),
+            others.clients(),
+            setUp,
+            assembled.primaryGate(),
+            assembled.site());
     var limits = limits(config, node.memory());
     var tls = config.tls();
     try {

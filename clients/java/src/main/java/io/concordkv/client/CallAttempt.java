@@ -1,7 +1,7 @@
 package io.concordkv.client;
 
-import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.connect.CallTrace;
+import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.failure.CallFailure;
 import io.concordkv.client.internal.failure.ErrorNames;
 import io.concordkv.client.internal.failure.FailureText;

@@ -1,9 +1,9 @@
 package io.concordkv.client;
 
-import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.connect.HostResolver;
 import io.concordkv.client.internal.connect.IdleChannelRetry;
 import io.concordkv.client.internal.connect.MadeUpStatuses;
+import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.connect.StreamSlots;
 import io.concordkv.client.internal.site.PrimaryGenerations;
 import io.concordkv.client.internal.thread.ClientThreads;

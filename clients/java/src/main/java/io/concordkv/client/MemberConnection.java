@@ -1,7 +1,7 @@
 package io.concordkv.client;
 
-import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.connect.CallTrace;
+import io.concordkv.client.internal.connect.PrefixedPaths;
 import io.concordkv.client.internal.connect.StreamSlots;
 import io.concordkv.client.internal.failure.CallFailure;
 import io.concordkv.client.internal.failure.ErrorNames;
@@ -51,7 +51,8 @@ final class MemberConnection {
   private static final Status NO_LEADER =
       Status.UNAVAILABLE.withDescription("etcdserver: no leader");
 
-  private static final Health WITHOUT_KEYSPACES = new Health.Unreachable(PrefixedPaths.NO_KEYSPACES);
+  private static final Health WITHOUT_KEYSPACES =
+      new Health.Unreachable(PrefixedPaths.NO_KEYSPACES);
 
   private static final Metadata NEEDS_LEADER = new Metadata();
 

@@ -325,8 +325,7 @@ final class WatchSession {
     // Waiting does not help a new watch whose endpoints are all wrong.
     if (!served
         && !failures.isEmpty()
-        && failures.values().stream()
-            .allMatch(PrefixedPaths::lacksKeyspaces)) {
+        && failures.values().stream().allMatch(PrefixedPaths::lacksKeyspaces)) {
       throw unreachable;
     }
     interrupt(unreachable);

@@ -1,6 +1,5 @@
 package io.concordkv.node;
 
-import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Scheduler;
@@ -38,6 +37,7 @@ import io.concordkv.node.maintenance.EtcdSnapshots;
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.members.FeatureLevels;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.KeyspaceRequests;
 import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ShardContext;

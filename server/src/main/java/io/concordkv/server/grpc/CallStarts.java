@@ -1,7 +1,7 @@
 package io.concordkv.server.grpc;
 
-import io.concordkv.edge.keyspace.PrefixedMethods;
 import io.concordkv.edge.clients.ClientConnection;
+import io.concordkv.edge.keyspace.PrefixedMethods;
 import io.concordkv.edge.memory.KeyspaceMemory;
 import io.grpc.Attributes;
 import io.grpc.Metadata;

@@ -10,8 +10,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
-/// A second name for each method of etcd, with the prefix `concordkv.`. Clients with a keyspace call
-/// these names, so an etcd at the same address rejects their calls instead of ignoring the keyspace.
+/// A second name for each method of etcd, with the prefix `concordkv.`. Clients with a keyspace
+/// call these names, so an etcd at the same address rejects their calls instead of ignoring the
+/// keyspace.
 ///
 /// Each health check offers the names, once all members have them. Any thread may call it.
 public final class PrefixedMethods implements ServerInterceptor {

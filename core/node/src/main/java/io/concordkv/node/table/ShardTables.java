@@ -1,6 +1,5 @@
 package io.concordkv.node.table;
 
-import java.util.function.Consumer;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
@@ -23,6 +22,7 @@ import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,5 @@
 package io.concordkv.node.table;
 
-import java.util.function.Consumer;
-import java.util.List;
-import java.util.ArrayList;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.codec.ByteReader;
@@ -12,6 +9,9 @@ import io.concordkv.node.command.FinalizeUpgrade;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The level of the last [FinalizeUpgrade]. Only shard 1 has the row, and no copy gets it.
