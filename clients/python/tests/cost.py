@@ -25,9 +25,8 @@ async def gather(items):
 class Ours:
     def __init__(self, kind, url, keyspace):
         self.blocking = kind == "blocking"
-        self.client = (Client if self.blocking else AsyncClient)(
-            url, keyspace=None if keyspace == "default" else keyspace
-        )
+        selection = {} if keyspace == "default" else {"keyspace": keyspace}
+        self.client = (Client if self.blocking else AsyncClient)(url, **selection)
 
     def put(self, _, size):
         return self.client.put(f"value/{size}", bytes(size))
