@@ -300,15 +300,77 @@ func call[T any](
 		return none, c.failure(ctx, r, nil, err, false)
 	}
 
-	results := make(chan attempt[T], maxOpen) // no goroutine ever waits to send its result
-	width := min(len(c.members()), maxOpen)
-	excluded, busy := &memberSet{}, &memberSet{}
+	s := &callState[T]{
+		ctx: ctx, client: c, request: r, send: send, width: min(len(c.members()), maxOpen),
+		results: make(chan attempt[T], maxOpen),
+	}
+	// The first attempt runs on this goroutine, since another one would add half to the CPU time of the call.
+	first := s.nextAttempt(0)
+	if !s.canHedge() {
+		first()
+		return s.supervise()
+	}
+	var value T
+	var err error
+	done := make(chan struct{})
+	late := time.AfterFunc(hedgeDelay, func() {
+		defer close(done)
+		defer cancel() // it ends the first attempt
+		s.hedge = time.After(0)
+		value, err = s.supervise()
+	})
+	first()
+	if late.Stop() {
+		return s.supervise()
+	}
+	<-done
+	return value, err
+}
+
+// callState has the attempts of a call. They share only results, excluded and busy with the goroutine of supervise.
+type callState[T any] struct {
+	ctx     context.Context
+	client  *Client
+	request request
+	send    func(context.Context, *clientv3.Client) (T, error)
+	width   int // the limit of concurrent attempts
+
+	results        chan attempt[T] // no attempt ever waits to send its result
+	excluded, busy memberSet       // see try
+
+	open       int // the attempts without a result
+	begun      int
+	hedged     bool
+	hedge      <-chan time.Time // the time of the next try to hedge, or nil
+	oldSession *session         // the last session whose token was refused
+}
+
+// nextAttempt counts an attempt as open, and returns the function that runs it.
+func (s *callState[T]) nextAttempt(pause time.Duration) func() {
+	limit, old, r := firstLimit<<min(s.begun/s.width, 10), s.oldSession, s.request
+	s.open++
+	s.begun++
+	return func() {
+		backoff.Sleep(s.ctx, pause)
+		s.results <- try(s.ctx, s.client, r, &s.excluded, &s.busy, old, limit, s.send)
+	}
+}
+
+func (s *callState[T]) begin(pause time.Duration) { s.client.spawn(s.nextAttempt(pause)) }
+
+func (s *callState[T]) canHedge() bool { return s.request.repeatable && s.width > 1 && !s.hedged }
+
+func (s *callState[T]) hedgeAfter(pause time.Duration) {
+	if s.canHedge() {
+		s.hedge = time.After(pause + hedgeDelay)
+	}
+}
+
+// supervise receives the results of the open attempts, and begins further ones until the call ends.
+func (s *callState[T]) supervise() (T, error) {
+	ctx, c, r := s.ctx, s.client, &s.request
 	var (
-		open      int // attempts without a result
-		begun     int
-		hedged    bool
 		logins    int
-		old       *session // the last one that was refused
 		failed    = map[*member]int{}
 		overloads int
 		last      attempt[T]
@@ -327,41 +389,20 @@ func call[T any](
 				e.add(m, response)
 			}
 		}
-		return none, c.failure(ctx, r, last.member, last.err, r.change && (doubt || open > 0))
+		var none T
+		return none, c.failure(ctx, *r, last.member, last.err, r.change && (doubt || s.open > 0))
 	}
-	begin := func(pause time.Duration) {
-		limit, old, r := firstLimit<<min(begun/width, 10), old, r
-		open++
-		begun++
-		run := func() {
-			backoff.Sleep(ctx, pause)
-			results <- try(ctx, c, r, excluded, busy, old, limit, send)
-		}
-		if r.repeatable {
-			c.spawn(run)
-		} else {
-			run() // it is never hedged, and a goroutine would add a fifth to its CPU time
-		}
-	}
-	begin(0)
-	var hedge <-chan time.Time
-	hedgeAfter := func(pause time.Duration) {
-		if r.repeatable && width > 1 && !hedged {
-			hedge = time.After(pause + hedgeDelay)
-		}
-	}
-	hedgeAfter(0)
 	for {
 		previous := last
 		select {
-		case <-hedge:
-			if hedged = c.mayHedge(busy.first()); hedged {
-				begin(0)
+		case <-s.hedge:
+			if s.hedged = c.mayHedge(s.busy.first()); s.hedged {
+				s.begin(0)
 			}
-			hedgeAfter(0)
+			s.hedgeAfter(0)
 			continue
-		case last = <-results:
-			open--
+		case last = <-s.results:
+			s.open--
 		}
 		if _, responded := last.err.(*statusError); responded {
 			responses[last.member] = last.err
@@ -387,10 +428,10 @@ func call[T any](
 			doubt = true
 			return fail()
 		case noMember:
-			if open > 0 {
+			if s.open > 0 {
 				// Only a member that has the request is a reason to search beyond the dial timeout.
-				if busy.first() != nil && ctx.Err() == nil && !errors.Is(last.err, errNoCandidate) {
-					begin(hedgeDelay)
+				if s.busy.first() != nil && ctx.Err() == nil && !errors.Is(last.err, errNoCandidate) {
+					s.begin(hedgeDelay)
 				}
 				last = previous
 				continue
@@ -401,7 +442,7 @@ func call[T any](
 			return fail()
 		case relogin:
 			logins++
-			old = last.session
+			s.oldSession = last.session
 		case repeat:
 			doubt = true
 		case moveOn:
@@ -410,24 +451,24 @@ func call[T any](
 			hopeless = late && servedElsewhere(last.err) && failed[last.member] > 0
 			if overloaded {
 				overloads++
-				hedge = nil
+				s.hedge = nil
 				hopeless = !r.vital && (!c.budget.Rejected() && !r.transactional || late)
 			}
-			if open == 0 && hopeless {
+			if s.open == 0 && hopeless {
 				return fail()
 			}
 		}
 		if ctx.Err() != nil || logins > maxLogins {
 			return fail()
 		}
-		if open == 0 || !overloaded && !hopeless {
+		if s.open == 0 || !overloaded && !hopeless {
 			var pause time.Duration
 			if failures := max(failed[last.member], overloads); failures > 0 {
 				pause = backoff.Pause(ctx, failures-1)
 			}
 			failed[last.member]++
-			begin(pause)
-			hedgeAfter(pause)
+			s.begin(pause)
+			s.hedgeAfter(pause)
 		}
 	}
 }
