@@ -159,8 +159,10 @@ func (c *Client) revoke(ctx context.Context, id LeaseID, vital bool) error {
 // the time from the arrival of a renewal, so counting from its start is on the safe side.
 func (l *Lease) renew(ctx context.Context, begun time.Time) error {
 	for {
+		if !backoff.Sleep(ctx, time.Until(begun.Add(l.ttl/3))) {
+			return ErrClosed
+		}
 		limit, cancel := context.WithDeadline(ctx, begun.Add(l.ttl-l.ttl/10))
-		backoff.Sleep(limit, time.Until(begun.Add(l.ttl/3)))
 		next := time.Now()
 		left, err := l.renewal(limit)
 		cancel()
