@@ -5,6 +5,7 @@ import de.siegmar.fastcsv.reader.CsvRecordHandler;
 import de.siegmar.fastcsv.reader.FieldMismatchStrategy;
 import de.siegmar.fastcsv.reader.FieldModifier;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -15,9 +16,23 @@ import java.util.stream.Stream;
 ///
 /// @param number of its first line
 /// @param quoted the positions of the cells in quotes
-record CsvLine(long number, List<String> cells, BitSet quoted) {
+/// @param names the trimmed cells, without empty ones at the end
+record CsvLine(long number, List<String> cells, BitSet quoted, List<String> names) {
   /// A low surrogate, with which no cell begins.
   private static final char NO_QUOTE = 0xdfff;
+
+  private CsvLine(long number, List<String> cells, BitSet quoted) {
+    this(number, cells, quoted, trimmed(cells));
+  }
+
+  private static List<String> trimmed(List<String> cells) {
+    var names = new ArrayList<>(cells);
+    names.replaceAll(RowFields::trimmed);
+    while (!names.isEmpty() && names.getLast().isEmpty()) {
+      names.removeLast();
+    }
+    return names;
+  }
 
   /// Returns all records, also empty ones. The caller closes the stream.
   static Stream<CsvLine> read(RowFile file, char separator) throws IOException {
@@ -47,21 +62,12 @@ record CsvLine(long number, List<String> cells, BitSet quoted) {
 
   /// The number of cells, without empty ones at the end.
   int width() {
-    int width = cells.size();
-    while (width > 0 && RowFields.trimmed(cells.get(width - 1)).isEmpty()) {
-      width--;
-    }
-    return width;
+    return names.size();
   }
 
   /// The number of cells with content.
   int filled() {
     return (int) names().stream().filter(each -> !each.isEmpty()).count();
-  }
-
-  /// The cells as names of columns.
-  List<String> names() {
-    return cells.stream().limit(width()).map(RowFields::trimmed).toList();
   }
 
   boolean fits(int columns) {
@@ -82,14 +88,14 @@ record CsvLine(long number, List<String> cells, BitSet quoted) {
   }
 
   private boolean mayContainRows(int position, char separator, int columns) {
-    var lines = cells.get(position).split("\r\n?|\n", -1);
-    if (lines.length == 1) {
+    if (cells.get(position).indexOf('\n') < 0 && cells.get(position).indexOf('\r') < 0) {
       return false;
     } else if (separator == '\t' || separator == '|' || !fits(columns)) {
       // Programs often write no quotes with tabs or bars, and cells hardly ever contain them.
       return cells.get(position).chars().filter(sign -> sign == separator).count() >= columns - 1;
     }
     // The first line must complete this row, and the last one must start a similar row.
+    var lines = cells.get(position).split("\r\n?|\n", -1);
     var splitter = Pattern.quote(String.valueOf(separator));
     var next = lines[lines.length - 1].split(splitter, -1);
     return lines[0].split(splitter, -1).length >= columns - position

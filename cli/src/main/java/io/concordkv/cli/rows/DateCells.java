@@ -66,6 +66,10 @@ final class DateCells {
 
   /// Returns null if the cell has another form.
   static @Nullable DateCells of(String cell, @Nullable Integer firstYear) {
+    int digits = NumberCells.digits(cell);
+    if (digits < 2 || digits == cell.length()) {
+      return null;
+    }
     var parts = FORM.matcher(cell);
     if (!parts.matches()) {
       var asian = EAST_ASIAN.matcher(cell);

@@ -34,8 +34,15 @@ final class NumberCells {
   /// Returns the number in the syntax of JSON, with its digits but without leading zeros. Returns
   /// null if the cell is no number with this decimal mark.
   static @Nullable String literal(String cell, boolean point) {
+    // Most cells are plain integers or have no digit, and the pattern is slow.
+    int digits = digits(cell);
+    if (digits == 0 || cell.length() > MAX_CHARACTERS) {
+      return null;
+    } else if (digits == cell.length() && cell.charAt(0) != '0') {
+      return cell;
+    }
     var parts = (point ? WITH_POINT : WITH_COMMA).matcher(cell);
-    if (cell.length() > MAX_CHARACTERS || !parts.matches()) {
+    if (!parts.matches()) {
       return null;
     }
     var grouped = parts.group("grouped");
@@ -45,6 +52,14 @@ final class NumberCells {
         + (whole.isEmpty() ? "0" : whole)
         + (fraction == null ? "" : "." + fraction)
         + Objects.requireNonNullElse(parts.group("exponent"), "");
+  }
+
+  static int digits(String cell) {
+    int count = 0;
+    for (int i = 0; i < cell.length(); i++) {
+      count += cell.charAt(i) >= '0' && cell.charAt(i) <= '9' ? 1 : 0;
+    }
+    return count;
   }
 
   static boolean hasUnit(String cell) {

@@ -1,6 +1,5 @@
 package io.concordkv.cli.rows;
 
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
@@ -27,12 +26,13 @@ public final class RowFields {
   public static @Nullable JsonNode find(JsonNode row, String path) {
     var found = row.get(path);
     if (found == null) {
-      found =
-          row.properties().stream()
-              .filter(each -> same(each.getKey(), path))
-              .map(Map.Entry::getValue)
-              .findFirst()
-              .orElse(null);
+      var wanted = spaced(path);
+      for (var each : row.properties()) {
+        if (spaced(each.getKey()).equalsIgnoreCase(wanted)) {
+          found = each.getValue();
+          break;
+        }
+      }
     }
     int dot = path.indexOf('.');
     if (found == null && dot > 0) {
@@ -86,6 +86,10 @@ public final class RowFields {
 
   /// A string without its quotes, and other values as JSON.
   public static String text(JsonNode value) {
+    if (value.isBigDecimal()) {
+      // The node itself would start a JSON generator.
+      return value.decimalValue().toString();
+    }
     return value.isString() ? value.stringValue() : value.toString();
   }
 
@@ -112,6 +116,9 @@ public final class RowFields {
   }
 
   private static boolean isBlank(char sign) {
+    if (sign > ' ' && sign <= '~') {
+      return false;
+    }
     return Character.isWhitespace(sign)
         || Character.isSpaceChar(sign)
         || sign == 0xfeff

@@ -9,6 +9,6 @@ import org.jspecify.annotations.Nullable;
 record ImportedPair(long line, ByteString key, ByteString value, @Nullable RowLease lease) {
   /// The line of `--dry-run`.
   String json() {
-    return PairRow.withLease(PairRow.row(key, value), lease).toString();
+    return PairRow.exported(key, value, lease);
   }
 }

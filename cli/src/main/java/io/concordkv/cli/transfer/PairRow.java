@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.util.RawValue;
 
 /// A pair as a row with the fields `key` and `value`, without the loss of a byte. Bytes that are no
 /// UTF-8 are in `key_base64` or `value_base64`. A compact JSON object stands as itself.
@@ -30,16 +31,10 @@ final class PairRow {
 
   /// The line of an export.
   static String exported(ByteString key, ByteString value, @Nullable RowLease lease) {
-    var row = row(key, value);
-    var text = value.toStringUtf8();
-    // Older imports read with the plain mapper, which respells some numbers.
-    if (row.path(VALUE).isObject() && !RowFields.JSON.readTree(text).toString().equals(text)) {
-      row.put(VALUE, text);
-    }
-    return withLease(row, lease).toString();
+    return withLease(row(key, value), lease).toString();
   }
 
-  static ObjectNode withLease(ObjectNode row, @Nullable RowLease lease) {
+  private static ObjectNode withLease(ObjectNode row, @Nullable RowLease lease) {
     if (lease != null) {
       row.put(LEASED, true);
       if (lease.ttlSeconds() > 0) {
@@ -52,19 +47,25 @@ final class PairRow {
     return row;
   }
 
-  static ObjectNode row(ByteString key, ByteString value) {
+  private static ObjectNode row(ByteString key, ByteString value) {
     var row = RowFields.JSON.createObjectNode();
     put(row, KEY, key);
-    var object = object(value);
     var text = value.toStringUtf8();
-    if (object != null
-        && text.chars().filter(each -> each == '{' || each == '[').count() < MAX_BRACKETS
-        && object.toString().equals(text)) {
-      row.set(VALUE, object);
+    var object = object(value, text);
+    if (object != null && brackets(text) < MAX_BRACKETS && object.toString().equals(text)) {
+      row.putRawValue(VALUE, new RawValue(text));
     } else {
       put(row, VALUE, value);
     }
     return row;
+  }
+
+  private static int brackets(String text) {
+    int count = 0;
+    for (int i = 0; i < text.length(); i++) {
+      count += text.charAt(i) == '{' || text.charAt(i) == '[' ? 1 : 0;
+    }
+    return count;
   }
 
   static void put(ObjectNode row, String name, ByteString bytes) {
@@ -77,7 +78,10 @@ final class PairRow {
 
   /// Returns null if the value is no JSON object.
   static @Nullable JsonNode object(ByteString value) {
-    var text = value.toStringUtf8();
+    return object(value, value.toStringUtf8());
+  }
+
+  private static @Nullable JsonNode object(ByteString value, String text) {
     try {
       return text.stripLeading().startsWith("{") && value.isValidUtf8()
           ? LiteralJson.parse(text)
@@ -114,9 +118,12 @@ final class PairRow {
 
   /// Returns the text if UTF-8 can hold it. An escape of JSON can name half of a character.
   static String unicode(String text) {
-    if (text.codePoints().anyMatch(each -> Character.getType(each) == Character.SURROGATE)) {
-      throw new RefusedRow(
-          "a text has half of a surrogate pair, which is not a character: remove its escape");
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))
+          && Character.isBmpCodePoint(text.codePointAt(i++))) {
+        throw new RefusedRow(
+            "a text has half of a surrogate pair, which is not a character: remove its escape");
+      }
     }
     return text;
   }

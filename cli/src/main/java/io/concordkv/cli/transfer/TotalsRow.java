@@ -95,7 +95,8 @@ final class TotalsRow {
           (name, inner) -> collect(path.isEmpty() ? name : path + "." + name, inner, cells));
       return;
     }
-    var text = field.isString() ? field.stringValue() : field.isNumber() ? field.toString() : "";
+    var text =
+        field.isString() ? field.stringValue() : field.isNumber() ? RowFields.text(field) : "";
     if (field.isString() && AMOUNT.matcher(text).matches()) {
       // The amounts of a column have the same decimal places, so their digits add up.
       double digits = Double.parseDouble(text.replaceAll("\\D", ""));
