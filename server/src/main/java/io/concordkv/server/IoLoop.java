@@ -5,6 +5,7 @@ import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Timer;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
@@ -24,7 +25,6 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -49,7 +49,7 @@ public final class IoLoop implements Scheduler, AutoCloseable {
   private static final long MOST_MILLIS_OF_TASKS = 10;
 
   private final EventLoopGroup group;
-  private final EventExecutor thread;
+  private final EventLoop thread;
   private final boolean epoll = Epoll.isAvailable();
   private final Consumer<Throwable> fatal;
 
@@ -152,7 +152,7 @@ public final class IoLoop implements Scheduler, AutoCloseable {
   }
 
   /// The thread of the posted tasks.
-  EventExecutor thread() {
+  public EventLoop thread() {
     return thread;
   }
 

@@ -16,6 +16,7 @@ import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import io.concordkv.transport.peer.Roster;
 import io.concordkv.transport.peer.Wire;
 import io.concordkv.transport.tcp.TcpWire;
+import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.List;
@@ -34,6 +35,7 @@ final class PeerDialer implements MemberDialer {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDialer.class);
 
   private final RealEnv env;
+  private final @Nullable EventLoop loop;
   private final ServerOptions options;
   private final Consumer<Expulsion> expelled;
   private final PeerCertificates tls;
@@ -49,10 +51,12 @@ final class PeerDialer implements MemberDialer {
   private List<Long> lastRemoved = List.of();
   private List<Member> found = List.of();
 
+  /// @param loop the thread of the node, if it can also serve connections
   /// @param expelled called on the loop when the other members have removed this node
   /// @param pages returns the response to a further path of the peer port, or an empty text
   PeerDialer(
       RealEnv env,
+      @Nullable EventLoop loop,
       ServerOptions options,
       PeerCertificates tls,
       Consumer<Expulsion> expelled,
@@ -60,6 +64,7 @@ final class PeerDialer implements MemberDialer {
     this.pages = pages;
     this.tls = tls;
     this.env = env;
+    this.loop = loop;
     this.options = options;
     this.expelled = expelled;
   }
@@ -103,7 +108,7 @@ final class PeerDialer implements MemberDialer {
 
   private Wire.Maker wire() {
     return switch (options.peerWire()) {
-      case TCP -> (sockets, config) -> new TcpWire(sockets, config, tls);
+      case TCP -> (sockets, config) -> new TcpWire(sockets, config, tls, loop);
       case GRPC -> (sockets, config) -> new GrpcWire(sockets, config, tls);
     };
   }

@@ -194,8 +194,9 @@ public final class RunningServer implements AutoCloseable {
     var memberTls = MemberTlsAssembly.of(options, peerTls);
     audit = options.audit() == null ? null : AuditLog.open(options.audit());
     var directory = Path.of(options.dataDir());
+    boolean sharesLoop = Runtime.getRuntime().availableProcessors() < CORES_FOR_TWO_LOOPS;
     var env =
-        Runtime.getRuntime().availableProcessors() < CORES_FOR_TWO_LOOPS
+        sharesLoop
             ? RealEnv.on(loop, directory, options.name(), fatal)
             : RealEnv.open(directory, options.name(), fatal);
     this.env = env;
@@ -215,7 +216,13 @@ public final class RunningServer implements AutoCloseable {
 
     var joins = options.start().discovery() instanceof JoinOptions it ? new JoinPort(it) : null;
     var dialer =
-        new PeerDialer(env, options, peerTls, expelled, joins == null ? _ -> "" : joins::page);
+        new PeerDialer(
+            env,
+            sharesLoop ? loop.thread() : null,
+            options,
+            peerTls,
+            expelled,
+            joins == null ? _ -> "" : joins::page);
     tookPart = !MemberIdentity.isSettled(env.files());
     if (!tookPart && options.start().discovery() instanceof JoinOptions join) {
       askCluster(env.files(), join, options.advertisePeer(), dialer);

@@ -107,7 +107,7 @@ public final class Accepted {
     if (closed) {
       return null;
     }
-    var incoming = new Incoming(this, config, host::post, inbox, source);
+    var incoming = new Incoming(this, config, host, inbox, source);
     open.add(incoming);
     source.afterTls(() -> {
       var _ = host.after(config.timeout(), incoming::expire);

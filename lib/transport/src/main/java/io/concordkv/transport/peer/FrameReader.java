@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 
 /// Reads the frames of one connection, passes them to the loop, and pauses reading while too many
-/// bytes wait there. Called on the thread of the [PeerHost].
+/// bytes wait there. [#read] and [#handOver] run on the thread of the connection, and all else on
+/// that of the [PeerHost].
 final class FrameReader {
   /// The connection that is read.
   interface Connection {
@@ -29,17 +29,17 @@ final class FrameReader {
   }
 
   private final PeerConfig config;
-  private final Consumer<Runnable> thread;
+  private final PeerHost host;
   private final Inbox inbox;
   private final Connection connection;
   private final AtomicLong unhandledBytes = new AtomicLong();
   private final AtomicBoolean paused = new AtomicBoolean();
 
   /// The sender of the frames; 0 until its hello is accepted.
-  private long from;
+  private volatile long from;
 
   /// The lane that the hello has named.
-  private Lane lane = Lane.CONTROL;
+  private volatile Lane lane = Lane.CONTROL;
 
   /// The frames that are read and not yet handed to the loop.
   private List<Frame> batch = new ArrayList<>();
@@ -47,12 +47,14 @@ final class FrameReader {
   /// Their size.
   private long batchBytes;
 
-  private boolean stopped;
+  private volatile boolean stopped;
 
-  /// @param thread runs tasks on the thread of the connection
-  FrameReader(PeerConfig config, Consumer<Runnable> thread, Inbox inbox, Connection connection) {
+  /// Whether the connection has sent invalid bytes. The host stops it later.
+  private boolean broken;
+
+  FrameReader(PeerConfig config, PeerHost host, Inbox inbox, Connection connection) {
     this.config = config;
-    this.thread = thread;
+    this.host = host;
     this.inbox = inbox;
     this.connection = connection;
   }
@@ -77,7 +79,7 @@ final class FrameReader {
   void read(ByteBuffer in) {
     int end = in.limit();
     try {
-      while (!stopped) {
+      while (!stopped && !broken) {
         int bytes = FrameCodec.frameBytes(in, config.maxFrameBytes());
         if (bytes == 0 || bytes > in.remaining()) {
           return;
@@ -86,18 +88,23 @@ final class FrameReader {
         var frame = FrameCodec.decode(in, config.maxFrameBytes());
         in.limit(end);
         if (frame.group() == Handshake.REVERSE_GROUP) {
-          connection.handshake(frame.payload());
+          host.run(() -> connection.handshake(frame.payload()));
         } else if (from == 0) {
-          connection.refuse("it has sent a frame without an accepted hello");
+          refuse("it has sent a frame without an accepted hello");
         } else {
           batch.add(frame);
           batchBytes += bytes;
         }
       }
     } catch (CorruptionError damaged) {
-      connection.refuse(damaged.toString());
+      refuse(damaged.toString());
     }
     in.limit(end).position(end);
+  }
+
+  private void refuse(String why) {
+    broken = true;
+    host.run(() -> connection.refuse(why));
   }
 
   /// Passes the frames read so far to the loop, in one task.
@@ -119,7 +126,7 @@ final class FrameReader {
 
   private void handled(long bytes, long limit) {
     if (unhandledBytes.addAndGet(-bytes) <= limit / 2 && paused.compareAndSet(true, false)) {
-      thread.accept(() -> connection.pause(false));
+      host.post(() -> connection.pause(false));
     }
   }
 }

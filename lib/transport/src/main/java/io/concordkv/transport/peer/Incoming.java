@@ -2,14 +2,14 @@ package io.concordkv.transport.peer;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.transport.Inbox;
+import io.concordkv.transport.Lane;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// One connection that a peer opened. It responds to the hello and reads frames. Called on the
-/// thread of the [PeerHost].
+/// thread of the [PeerHost]; [#read] and [#handOver] on that of the connection.
 public final class Incoming {
   /// The transport-specific part of the connection.
   public interface Source {
@@ -44,12 +44,10 @@ public final class Incoming {
   /// The link that may send on this connection.
   private @Nullable Link link;
 
-  /// @param thread runs tasks on the thread of the sockets
-  Incoming(
-      Accepted accepted, PeerConfig config, Consumer<Runnable> thread, Inbox inbox, Source source) {
+  Incoming(Accepted accepted, PeerConfig config, PeerHost host, Inbox inbox, Source source) {
     this.accepted = accepted;
     this.source = source;
-    reader = new FrameReader(config, thread, inbox, new Reading());
+    reader = new FrameReader(config, host, inbox, new Reading());
   }
 
   /// Returns the response to the first bytes of a peer. Null if they are not a hello; the
@@ -73,6 +71,11 @@ public final class Incoming {
     return answer;
   }
 
+  /// The lane of the accepted hello, or null before it.
+  public @Nullable Lane lane() {
+    return hello == null ? null : hello.lane();
+  }
+
   /// The list of members, for a node that asks for it.
   public Roster.Page page() {
     return accepted.roster().page();
@@ -92,7 +95,7 @@ public final class Incoming {
   /// The sending side of the connection accepts frames again.
   public void writable() {
     if (link != null) {
-      link.drain();
+      link.writable();
     }
   }
 

@@ -1,11 +1,11 @@
 package io.concordkv.transport.peer;
 
-import io.concordkv.transport.Frame;
 import io.concordkv.transport.InboundPeer;
 import io.concordkv.transport.Lane;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// One lane to one peer: a queue of frames, and the choice of the connection that sends them.
@@ -17,24 +17,23 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each frame is written to one connection once, so it arrives at most once.
 ///
-/// Thread safety: any thread may call [#offer], [#isOpen] and [#inboundOnly]; all else runs on the
-/// transport's thread.
+/// Thread safety: any thread may call [#inboundOnly]; all else runs on the transport's thread. The
+/// [LinkSender] may have another one.
 final class Link {
-  private static final int WRITE_BYTES = 256 << 10;
-
   /// The link waits for its own dial for this fraction of the timeout. A dial whose packets are
   /// dropped takes all of it.
   private static final int PATIENCE_DIVISOR = 10;
 
+  final LinkSender sender;
   private final PeerTransport transport;
   private final PeerConfig config;
   private final PeerHost host;
   private final Handshake.Hello hello;
-  private final SendQueue queue;
+  private final Executor senderThread;
   private final LinkDialer dialer;
 
-  /// Whether a connection can send frames. Without one, frames are dropped.
-  private volatile boolean open;
+  /// Whether a connection can send frames.
+  private boolean open;
 
   /// The peer's addresses while it can only reach this node and cannot be dialed; otherwise null.
   private volatile @Nullable InboundPeer inboundOnly;
@@ -72,12 +71,9 @@ final class Link {
             peer,
             config.directoryId(),
             config.advertised());
-    queue = new SendQueue(config.queueFrames(), config.queueBytes(lane));
+    sender = new LinkSender(new SendQueue(config.queueFrames(), config.queueBytes(lane)));
+    senderThread = Objects.requireNonNullElse(transport.threadOf(lane), Runnable::run);
     dialer = new LinkDialer(transport, config, host, hello, this);
-  }
-
-  boolean isOpen() {
-    return open;
   }
 
   /// The peer, if it is connected to this node but cannot be dialed.
@@ -85,24 +81,9 @@ final class Link {
     return inboundOnly;
   }
 
-  /// Queues a frame. False if it was dropped.
-  boolean offer(Frame frame) {
-    return open && queue.offer(frame);
-  }
-
-  /// Writes queued frames as long as the connection accepts them, then flushes once.
-  void drain() {
-    var line = line();
-    boolean wrote = false;
-    while (line != null && line.writable() && !queue.isEmpty()) {
-      var batch = new ArrayList<Frame>();
-      int bytes = queue.take(batch, WRITE_BYTES);
-      line.write(batch, bytes, () -> queue.gone(batch.size(), bytes));
-      wrote = true;
-    }
-    if (line != null && wrote) {
-      line.flush();
-    }
+  /// A connection accepts frames again.
+  void writable() {
+    senderThread.execute(sender::drain);
   }
 
   private @Nullable Line line() {
@@ -217,14 +198,12 @@ final class Link {
         Handshake.sendReverse(reverse, hello.lane(), Handshake.write(hello));
       }
     }
-    boolean usable = line() != null;
-    if (usable != open) {
-      queue.clear();
-      open = usable;
-      if (!usable && closedByPeer && hello.lane() == Lane.CONTROL) {
-        transport.lost(hello.to());
-      }
+    var line = line();
+    senderThread.execute(() -> sender.use(line));
+    boolean lost = open && line == null;
+    open = line != null;
+    if (lost && closedByPeer && hello.lane() == Lane.CONTROL) {
+      transport.lost(hello.to());
     }
-    drain();
   }
 }

@@ -197,7 +197,7 @@ final class LinkDialer {
     private final InetSocketAddress address;
     private final InetSocketAddress target;
     private final Runnable failed;
-    private final FrameReader reader = new FrameReader(config, host::post, transport.inbox(), this);
+    private final FrameReader reader = new FrameReader(config, host, transport.inbox(), this);
     private @Nullable Line line;
     private boolean open;
     private boolean wasOpen;
@@ -270,7 +270,7 @@ final class LinkDialer {
 
     @Override
     public void writable() {
-      link.drain();
+      link.writable();
     }
 
     @Override

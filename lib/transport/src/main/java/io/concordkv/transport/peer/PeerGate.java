@@ -64,7 +64,10 @@ final class PeerGate extends ChannelInboundHandlerAdapter {
             .channel
             .closeFuture()
             .addListener(_ -> {
-              stranger.forget();
+              // Only the connection of a member can have moved to another thread.
+              if (context.executor().inEventLoop()) {
+                stranger.forget();
+              }
               files.release(FileUse.MEMBERS);
             });
     context.fireChannelRead(accepted);

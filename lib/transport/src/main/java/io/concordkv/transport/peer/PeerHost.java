@@ -13,6 +13,12 @@ public interface PeerHost extends Scheduler, AutoCloseable {
   void resolve(
       InetSocketAddress address, Consumer<List<InetSocketAddress>> found, Consumer<String> failed);
 
+  /// Runs `task` at once on this thread, and posts it from another one. After the close, it is
+  /// dropped.
+  default void run(Runnable task) {
+    task.run();
+  }
+
   /// Runs `task` on this thread, and waits for its end.
   void await(Runnable task);
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -25,7 +26,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread safety: any thread may call [#send]. Received frames are handled on the loop, all frames
 /// of one read in one task. The thread of the [PeerHost] owns the connections. Votes and heartbeats
-/// wake it at once, and other frames after the tasks that wait on the loop.
+/// wake it at once, and other frames after the tasks that wait on the loop. If the wire has a
+/// [thread for data][Wire#dataThread], that one reads and writes the open connections of the data
+/// lane.
 public final class PeerTransport implements Transport {
   private static final List<Lane> LANES = List.of(Lane.values());
   private static final int MAX_PEERS = 256;
@@ -39,6 +42,7 @@ public final class PeerTransport implements Transport {
   private final InetSocketAddress listening;
   private final AtomicBoolean wakeUnderWay = new AtomicBoolean();
   private final AtomicBoolean wakePosted = new AtomicBoolean();
+  private final AtomicBoolean dataPosted = new AtomicBoolean();
 
   /// The links of each peer, one for each lane. A change replaces the map, so senders need no lock.
   private volatile SortedMap<Long, List<Link>> links = new TreeMap<>();
@@ -140,10 +144,15 @@ public final class PeerTransport implements Transport {
               + config.maxFrameBytes());
       return;
     }
-    if (!lanes.get(frame.lane().code()).offer(frame)) {
+    if (!lanes.get(frame.lane().code()).sender.offer(frame)) {
       return;
     }
-    if (frame.lane() == Lane.CONTROL) {
+    var thread = threadOf(frame.lane());
+    if (thread != null) {
+      if (dataPosted.compareAndSet(false, true)) {
+        thread.execute(this::drainData);
+      }
+    } else if (frame.lane() == Lane.CONTROL) {
       wake();
     } else if (wakePosted.compareAndSet(false, true)) {
       // The frames of all waiting tasks then share one wake-up and one write.
@@ -152,6 +161,11 @@ public final class PeerTransport implements Transport {
         wake();
       });
     }
+  }
+
+  /// The thread that writes the frames of a lane, or null if that of the host does.
+  @Nullable Executor threadOf(Lane lane) {
+    return lane == Lane.DATA ? wire.dataThread() : null;
   }
 
   private void wake() {
@@ -169,8 +183,8 @@ public final class PeerTransport implements Transport {
   public boolean connected(long node) {
     var lanes = links.get(node);
     return lanes != null
-        && lanes.get(Lane.CONTROL.code()).isOpen()
-        && lanes.get(Lane.DATA.code()).isOpen();
+        && lanes.get(Lane.CONTROL.code()).sender.isOpen()
+        && lanes.get(Lane.DATA.code()).sender.isOpen();
   }
 
   @Override
@@ -186,6 +200,7 @@ public final class PeerTransport implements Transport {
       inbox.close();
       host.await(() -> {
         drain();
+        links.values().forEach(lanes -> lanes.get(Lane.DATA.code()).writable());
         links.values().forEach(lanes -> lanes.forEach(link -> link.close(false)));
         links = new TreeMap<>();
         accepted.close();
@@ -270,12 +285,22 @@ public final class PeerTransport implements Transport {
   private void drain() {
     // Reset before the queues are read: a frame that is offered afterwards wakes the thread again.
     wakeUnderWay.set(false);
-    var peers = links.values();
     // The heartbeats to all peers are sent before the entries to any of them are encoded.
     for (var lane : LANES) {
-      for (var lanes : peers) {
-        lanes.get(lane.code()).drain();
+      if (threadOf(lane) == null) {
+        drain(lane);
       }
+    }
+  }
+
+  private void drainData() {
+    dataPosted.set(false);
+    drain(Lane.DATA);
+  }
+
+  private void drain(Lane lane) {
+    for (var lanes : links.values()) {
+      lanes.get(lane.code()).sender.drain();
     }
   }
 

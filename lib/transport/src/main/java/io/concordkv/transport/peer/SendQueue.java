@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// The frames that wait for one connection. Their number and bytes are bounded. A frame that was
 /// taken counts until the connection has released it.
 ///
-/// Thread safety: any thread may offer frames; the transport's thread takes them.
+/// Thread safety: any thread may offer frames; the thread of the [LinkSender] takes them.
 final class SendQueue {
   private final int maxFrames;
   private final long maxBytes;

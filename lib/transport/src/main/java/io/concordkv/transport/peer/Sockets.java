@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -79,6 +80,24 @@ public final class Sockets implements PeerHost {
   @Override
   public void post(Runnable task) {
     thread().execute(task);
+  }
+
+  @Override
+  public void run(Runnable task) {
+    if (thread().inEventLoop()) {
+      task.run();
+    } else {
+      execute(thread(), task);
+    }
+  }
+
+  /// Posts a task to a thread that may have ended, together with its connections.
+  public static void execute(Executor thread, Runnable task) {
+    try {
+      thread.execute(task);
+    } catch (RejectedExecutionException closed) {
+      // Nobody waits for the task any more.
+    }
   }
 
   @Override
@@ -160,11 +179,7 @@ public final class Sockets implements PeerHost {
       } catch (UnknownHostException | RuntimeException e) {
         report = () -> result.setFailure(e);
       }
-      try {
-        post(report);
-      } catch (RejectedExecutionException closed) {
-        // Nobody waits for the result any more.
-      }
+      execute(thread(), report);
     });
     return result;
   }

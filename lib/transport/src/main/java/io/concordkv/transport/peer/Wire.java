@@ -1,6 +1,8 @@
 package io.concordkv.transport.peer;
 
 import java.net.InetSocketAddress;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /// The protocol-specific part of a transport, implemented for TCP and gRPC. All calls and callbacks
 /// run on the thread of the [PeerHost], except [#listen] and [#close].
@@ -16,6 +18,12 @@ public interface Wire extends AutoCloseable {
 
   /// Dials and sends the hello. Returns at once; `events` reports the progress.
   Line dial(InetSocketAddress address, Handshake.Hello hello, Line.Events events);
+
+  /// The thread to which a connection of the data lane moves after its welcome, or null if it
+  /// stays. That thread reports reads, and writes frames; all other events return to the host.
+  default @Nullable Executor dataThread() {
+    return null;
+  }
 
   /// Stops accepting connections and releases the wire's resources. Blocks for a bounded time.
   @Override

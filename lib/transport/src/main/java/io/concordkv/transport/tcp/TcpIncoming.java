@@ -2,15 +2,18 @@ package io.concordkv.transport.tcp;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.tls.context.TlsFailure;
+import io.concordkv.transport.Lane;
 import io.concordkv.transport.peer.Accepted;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Incoming;
 import io.concordkv.transport.peer.Line;
+import io.concordkv.transport.peer.Sockets;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -25,6 +28,12 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
   private static final int ADDRESS_LENGTH = 39;
 
   private final Channel channel;
+  private final TcpSender sender;
+  private final Sockets sockets;
+
+  /// The thread of a data connection after the welcome, or null if it stays.
+  private final @Nullable EventLoop dataLoop;
+
   private final Predicate<List<InetSocketAddress>> permitsReverse;
 
   /// The admitted connection, or null.
@@ -34,22 +43,27 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
   private boolean greeted;
 
   /// Whether the connection is closing. Further bytes are discarded.
-  private boolean over;
+  private volatile boolean over;
 
-  private TcpIncoming(Channel channel, Predicate<List<InetSocketAddress>> permitsReverse) {
+  /// @param permitsReverse whether the connection may carry frames to a peer with these addresses
+  TcpIncoming(
+      Channel channel,
+      Sockets sockets,
+      @Nullable EventLoop dataLoop,
+      Predicate<List<InetSocketAddress>> permitsReverse) {
     this.channel = channel;
+    sender = new TcpSender(channel);
+    this.sockets = sockets;
+    this.dataLoop = dataLoop;
     this.permitsReverse = permitsReverse;
   }
 
-  /// @param permitsReverse whether the connection may carry frames to a peer with these addresses
-  static void start(
-      Channel channel, Accepted accepted, Predicate<List<InetSocketAddress>> permitsReverse) {
-    var source = new TcpIncoming(channel, permitsReverse);
-    source.incoming = accepted.admit(source);
-    if (source.incoming == null) {
+  void start(Accepted accepted) {
+    incoming = accepted.admit(this);
+    if (incoming == null) {
       channel.close();
     } else {
-      channel.pipeline().addLast(source);
+      channel.pipeline().addLast(this);
     }
   }
 
@@ -96,6 +110,8 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
       var sent = context.writeAndFlush(reply);
       if (!greeted) {
         sent.addListener(ChannelFutureListener.CLOSE);
+      } else if (dataLoop != null && to.lane() == Lane.DATA) {
+        sender.moveTo(dataLoop, () -> sockets.run(to::writable));
       }
     }
   }
@@ -111,7 +127,7 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     if (incoming != null) {
-      incoming.writable();
+      sockets.run(incoming::writable);
     }
   }
 
@@ -120,14 +136,15 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
     super.channelInactive(context);
     if (incoming != null) {
       incoming.handOver();
-      incoming.gone();
+      sockets.run(incoming::gone);
     }
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    if (cause.getCause() instanceof SSLException && incoming != null) {
-      incoming.refuse(TlsFailure.reason(cause));
+    var to = incoming;
+    if (cause.getCause() instanceof SSLException && to != null) {
+      sockets.run(() -> to.refuse(TlsFailure.reason(cause)));
     }
     context.close();
   }
@@ -150,7 +167,7 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
 
   @Override
   public @Nullable Line reverse(List<InetSocketAddress> peer) {
-    return permitsReverse.test(peer) ? new TcpSender(channel) : null;
+    return permitsReverse.test(peer) ? sender : null;
   }
 
   @Override

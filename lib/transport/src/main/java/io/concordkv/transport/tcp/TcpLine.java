@@ -15,9 +15,11 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoop;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.net.InetSocketAddress;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// An outgoing TCP connection: sends a hello, waits for the response, and then reads the frames of
 /// the reverse direction.
@@ -27,17 +29,28 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
   private final TcpSender sender;
   private final Handshake.Hello hello;
   private final Events events;
+  private final Sockets sockets;
+
+  /// The thread of the connection after the welcome, or null if it stays.
+  private final @Nullable EventLoop loop;
 
   /// Whether the peer has accepted the hello.
   private boolean opened;
 
   /// Whether this node has closed the connection, so that its end is no failure.
-  private boolean closedHere;
+  private volatile boolean closedHere;
 
   /// The reason why the connection has failed, or empty.
   private String problem = "";
 
-  private TcpLine(Channel channel, Handshake.Hello hello, Events events) {
+  private TcpLine(
+      Channel channel,
+      Handshake.Hello hello,
+      Events events,
+      Sockets sockets,
+      @Nullable EventLoop loop) {
+    this.sockets = sockets;
+    this.loop = loop;
     this.channel = channel;
     sender = new TcpSender(channel);
     this.hello = hello;
@@ -47,12 +60,13 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
   static Line dial(
       Bootstrap bootstrap,
       Sockets sockets,
+      @Nullable EventLoop loop,
       InetSocketAddress address,
       PeerTls tls,
       Handshake.Hello hello,
       Events events) {
     var made = bootstrap.handler(new ChannelInboundHandlerAdapter()).register();
-    var line = new TcpLine(made.channel(), hello, events);
+    var line = new TcpLine(made.channel(), hello, events, sockets, loop);
     if (made.cause() == null) {
       try {
         var secure = tls.dialing(address);
@@ -106,7 +120,7 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
   @Override
   public void close() {
     closedHere = true;
-    if (channel.isRegistered()) {
+    if (opened || channel.isRegistered()) {
       channel.close();
     }
   }
@@ -131,6 +145,9 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
       var answer = Handshake.readAnswer(Bytes.wrap(words));
       if (answer == Handshake.Answer.WELCOME) {
         opened = true;
+        if (loop != null) {
+          sender.moveTo(loop, () -> sockets.run(events::writable));
+        }
         events.opened();
       } else {
         problem = Handshake.refusal(answer);
@@ -149,7 +166,7 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     if (opened) {
-      events.writable();
+      sockets.run(events::writable);
     }
   }
 
@@ -160,7 +177,9 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
     if (!opened && problem.isEmpty()) {
       problem = "the peer closed the connection without an answer: its log has the reason";
     }
-    events.ended(opened && !closedHere && problem.isEmpty(), closedHere ? "" : problem);
+    boolean closedByPeer = opened && !closedHere && problem.isEmpty();
+    var reason = closedHere ? "" : problem;
+    sockets.run(() -> events.ended(closedByPeer, reason));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.transport.tcp;
 
+import io.concordkv.transport.Lane;
 import io.concordkv.transport.peer.Accepted;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Line;
@@ -12,6 +13,7 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
@@ -19,6 +21,8 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /// The TCP wire.
 @SuppressWarnings("FutureReturnValueIgnored") // a failure closes the connection
@@ -31,7 +35,13 @@ public final class TcpWire implements Wire {
   private final PeerTls tls;
   private final List<Channel> listeners = new ArrayList<>();
 
-  public TcpWire(Sockets sockets, PeerConfig config, PeerTls tls) {
+  private final @Nullable EventLoop dataLoop;
+  private final @Nullable Executor dataThread;
+
+  /// @param dataLoop the [thread for data][Wire#dataThread], or null
+  public TcpWire(Sockets sockets, PeerConfig config, PeerTls tls, @Nullable EventLoop dataLoop) {
+    this.dataLoop = dataLoop;
+    dataThread = dataLoop == null ? null : task -> Sockets.execute(dataLoop, task);
     this.sockets = sockets;
     this.config = config;
     this.tls = tls;
@@ -52,7 +62,9 @@ public final class TcpWire implements Wire {
                     if (secure != null) {
                       channel.pipeline().addLast(secure.handler(channel, false));
                     }
-                    TcpIncoming.start(channel, accepted, peer -> tls.permitsReverse(address, peer));
+                    new TcpIncoming(
+                            channel, sockets, dataLoop, peer -> tls.permitsReverse(address, peer))
+                        .start(accepted);
                   }
                 });
     sockets.listenOptions(bootstrap::option);
@@ -75,7 +87,13 @@ public final class TcpWire implements Wire {
             .channel(sockets.dialing())
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT_BYTES);
     sockets.dialOptions(config.timeout(), bootstrap::option);
-    return TcpLine.dial(bootstrap, sockets, address, tls, hello, events);
+    var loop = hello.lane() == Lane.DATA ? dataLoop : null;
+    return TcpLine.dial(bootstrap, sockets, loop, address, tls, hello, events);
+  }
+
+  @Override
+  public @Nullable Executor dataThread() {
+    return dataThread;
   }
 
   /// Runs `task` when the TLS handshake has ended, or at once without TLS. On a busy machine, the

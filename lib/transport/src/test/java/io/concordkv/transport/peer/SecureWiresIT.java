@@ -33,7 +33,7 @@ final class SecureWiresIT {
 
   @Test
   void frames_arrive_over_tcp() {
-    sendOnEachLane((sockets, config) -> new TcpWire(sockets, config, TestTls.ALL));
+    sendOnEachLane((sockets, config) -> new TcpWire(sockets, config, TestTls.ALL, null));
   }
 
   @Test
@@ -97,7 +97,7 @@ final class SecureWiresIT {
             Duration.ofMillis(500),
             usual.random(),
             usual.problems());
-    return PeerTransport.open(loop, config, (sockets, it) -> new TcpWire(sockets, it, tls));
+    return PeerTransport.open(loop, config, (sockets, it) -> new TcpWire(sockets, it, tls, null));
   }
 
   private void sendOnEachLane(Wire.Maker wire) {

@@ -8,6 +8,6 @@ import org.junit.jupiter.api.Tag;
 @Tag("long")
 final class SecureTcpIT extends PeerTransportContract {
   SecureTcpIT() {
-    super((sockets, config) -> new TcpWire(sockets, config, TestTls.ALL));
+    super((sockets, config) -> new TcpWire(sockets, config, TestTls.ALL, null));
   }
 }

@@ -4,6 +4,6 @@ import io.concordkv.transport.peer.ReachabilityContract;
 
 final class TcpReachabilityIT extends ReachabilityContract {
   TcpReachabilityIT() {
-    super(tls -> (sockets, config) -> new TcpWire(sockets, config, tls));
+    super(tls -> (sockets, config) -> new TcpWire(sockets, config, tls, null));
   }
 }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 final class TcpTransportIT extends PeerTransportContract {
   TcpTransportIT() {
-    super((sockets, config) -> new TcpWire(sockets, config, PeerTls.NONE));
+    super((sockets, config) -> new TcpWire(sockets, config, PeerTls.NONE, null));
   }
 
   @Test

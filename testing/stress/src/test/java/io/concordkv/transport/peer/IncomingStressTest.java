@@ -6,6 +6,7 @@ import static io.concordkv.stress.Stress.together;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.budget.FileBudget;
+import io.concordkv.base.env.Timer;
 import io.concordkv.stress.KeptLoop;
 import io.concordkv.stress.Stress;
 import io.concordkv.transport.Frame;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +65,34 @@ final class IncomingStressTest {
     }
   }
 
+  private record KeptHost(KeptLoop thread) implements PeerHost {
+    @Override
+    public void post(Runnable task) {
+      thread.post(task);
+    }
+
+    @Override
+    public Timer after(Duration delay, Runnable task) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void resolve(
+        InetSocketAddress address,
+        Consumer<List<InetSocketAddress>> found,
+        Consumer<String> failed) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void await(Runnable task) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void close() {}
+  }
+
   @Test
   void a_paused_connection_resumes_when_the_loop_has_caught_up() {
     try (var sockets = new Sockets()) {
@@ -73,7 +103,8 @@ final class IncomingStressTest {
             var inbox = shared(new Inbox(loop));
             var source = shared(new Held());
             var accepted = new Accepted(CONFIG, sockets, inbox, FileBudget.unlimited(), _ -> {});
-            var incoming = shared(new Incoming(accepted, CONFIG, thread::post, inbox, source));
+            var incoming =
+                shared(new Incoming(accepted, CONFIG, new KeptHost(thread), inbox, source));
             Check.that(incoming.greet(HELLO) == Handshake.Answer.WELCOME, "the peer is accepted");
             incoming.read(FRAME.toByteBuffer());
             together(incoming::handOver, loop::runAll);
