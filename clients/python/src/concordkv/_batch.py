@@ -39,6 +39,10 @@ class Get:
     keys: Keys
 
 
+class GetOldest(Get):
+    """The read of the key that was created first, without its value. This class is internal."""
+
+
 Operation: TypeAlias = Put | Delete | Get
 Condition: TypeAlias = Compare
 Relation: TypeAlias = Literal["=", "!=", "<", ">"]
@@ -105,7 +109,15 @@ def to_request(operation: Operation) -> RequestOp:
     span = to_range(operation.keys)
     if isinstance(operation, Delete):
         return RequestOp(request_delete_range=DeleteRangeRequest(key=span.start, range_end=span.end))
-    return RequestOp(request_range=RangeRequest(key=span.start, range_end=span.end))
+    read = RangeRequest(key=span.start, range_end=span.end)
+    if isinstance(operation, GetOldest):
+        read.sort_target, read.sort_order, read.limit, read.keys_only = (
+            RangeRequest.CREATE,
+            RangeRequest.ASCEND,
+            1,
+            True,
+        )
+    return RequestOp(request_range=read)
 
 
 async def execute(

@@ -210,7 +210,7 @@ class Calls:
             while call.answers:
                 yield call.decode(call.take(), method.response)
                 router.require_own_loop()
-                if not await call.wait(self.timeout):
+                if not await call.wait(time.monotonic() + self.timeout):
                     raise OverdueError(f"{method.name} at {call.connection.endpoint} was not continued in time")
             if call.failure:
                 raise call.failure

@@ -15,7 +15,7 @@ from contextlib import suppress
 from grpc import StatusCode
 
 from ._backoff import backoff
-from ._batch import Condition, Get, Put, compare, execute, missing
+from ._batch import Condition, Get, GetOldest, Put, compare, execute, missing
 from ._buckets import lock_name_advice
 from ._calls import Calls
 from ._errors import ClosedError, CompactedError, ConcordError, LeaseLostError, OutcomeUnknownError, RejectedError
@@ -169,7 +169,11 @@ async def _win(calls: Calls, name: str, entry: Put, deadline: float | None) -> t
 
     Returns the key, and a revision at which it was the owner.
     """
-    own = (await execute(calls, [entry, Get(entry.key)], [missing(entry.key)], [Get(entry.key)])).reads[0][0]
+    reads = [Get(entry.key), GetOldest(prefix(f"{name}/"))]
+    joined = await execute(calls, [entry, *reads], [missing(entry.key)], reads)
+    [own], [owner] = joined.reads
+    if owner.key == own.key:
+        return own, joined.revision
     while True:
         page = await read_queue(calls, name, until=own.create_revision)
         if not page.pairs or page.pairs[0].key != own.key:

@@ -16,6 +16,8 @@ _MAX_REVISION = 2**63 - 1
 class Cursor:
     """The next revision of a watch, or else its positions in shards. A watch that has not begun has neither."""
 
+    __slots__ = ("history", "next_revision", "positions")
+
     def __init__(self, next_revision: int = 0, positions: Iterable[WatchPosition] = (), history: str = "") -> None:
         self.history = history
         """The header `concord-history` that belongs to the revision. It is empty if it is unknown."""

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from .proto.etcd.rpc_pb2 import ResponseHeader
 
 
-@dataclass
+@dataclass(slots=True)
 class History:
     """The reports of members. An empty or zero field is unknown."""
 

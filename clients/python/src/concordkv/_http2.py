@@ -29,6 +29,8 @@ from hpack import NeverIndexedHeaderTuple
 from hyperframe.frame import Frame, GoAwayFrame
 
 from ._errors import NotSentError, RejectedError
+from ._header_cache import CachingDecoder, CachingEncoder
+from ._notifier import Notifier
 
 type Headers = Sequence[tuple[str, str]]
 
@@ -36,6 +38,7 @@ _MAX_HEADER_BYTES = 1 << 20
 _MAX_STREAM_ID = (1 << 31) - 1
 _STREAM_WINDOW_BYTES = 4 << 20
 _CONNECTION_WINDOW_BYTES = 1 << 30
+_READ_BYTES = 256 << 10
 
 # A server ends a connection that has frequent pings.
 _TICK_SECONDS = 10
@@ -61,6 +64,16 @@ def status_code(number: str) -> StatusCode:
 
 
 class _Protocol(H2Connection):
+    def __init__(self) -> None:
+        config = H2Configuration(
+            validate_outbound_headers=False,
+            normalize_outbound_headers=False,
+            validate_inbound_headers=False,
+            normalize_inbound_headers=False,
+        )
+        super().__init__(config)
+        self.encoder, self.decoder = CachingEncoder(), CachingDecoder(_MAX_HEADER_BYTES)
+
     def _receive_goaway_frame(self, frame: GoAwayFrame) -> tuple[list[Frame], list[events.Event]]:
         """`h2` would refuse all later frames. But a server that stops in order still answers its open calls."""
         event = events.ConnectionTerminated()
@@ -82,7 +95,7 @@ class Call:
         self.connection = connection
         self._partial = bytearray()
         self._received = 0
-        self._changed = asyncio.Event()
+        self._changed = Notifier()
 
     @property
     def sending(self) -> bool:
@@ -96,13 +109,10 @@ class Call:
             self.has_last_request = last
             self.connection.transmit(self)
 
-    async def wait(self, seconds: float | None = None, *, for_end: bool = False) -> bool:
-        """Waits for an answer or the end. Returns false after `seconds`."""
-        with suppress(TimeoutError):
-            async with asyncio.timeout(seconds):
-                while not self._has(for_end):
-                    self._changed.clear()
-                    await self._changed.wait()
+    async def wait(self, deadline: float = math.inf, *, for_end: bool = False) -> bool:
+        """Waits for an answer or the end. Returns false at the `deadline`."""
+        while not self._has(for_end) and await self._changed.wait(deadline):
+            pass
         return self._has(for_end)
 
     def _has(self, end: bool) -> bool:
@@ -132,12 +142,12 @@ class Call:
                 raise ValueError("a response is compressed")
             self.answers.append(bytes(partial[5:end]))
             del partial[:end]
-            self._changed.set()
+            self._changed.notify()
         self._open_window()
 
     def finish(self, failure: RejectedError | None) -> None:
         self.ended, self.failure = True, failure
-        self._changed.set()
+        self._changed.notify()
 
     def _open_window(self) -> None:
         if self._received >= _STREAM_WINDOW_BYTES // 2 and not self.answers and not self.ended:
@@ -145,7 +155,7 @@ class Call:
             self._received = 0
 
 
-class Connection(asyncio.Protocol):
+class Connection(asyncio.BufferedProtocol):
     def __init__(self, endpoint: str, authority: str, secure: bool) -> None:
         self.failure: RejectedError | None = None
         """Why the connection takes no new calls."""
@@ -155,7 +165,9 @@ class Connection(asyncio.Protocol):
         """Whether no byte has arrived since the last request or ping."""
         self.endpoint = endpoint
         self._origin = [(":method", "POST"), (":scheme", "https" if secure else "http"), (":authority", authority)]
-        self._h2 = _Protocol(H2Configuration(validate_outbound_headers=False, normalize_outbound_headers=False))
+        self._h2 = _Protocol()
+        self._buffer = memoryview(bytearray(_READ_BYTES))
+        """Without it, asyncio would allocate this many bytes for each read."""
         self._calls: dict[int, Call] = {}
         self._sending: dict[int, Call] = {}
         self._vacancy = asyncio.Event()
@@ -284,7 +296,11 @@ class Connection(asyncio.Protocol):
         self._lost.set()
         self.abort(f"the connection is lost: {exc}" if exc else "the other side has closed the connection")
 
-    def data_received(self, data: bytes) -> None:
+    def get_buffer(self, sizehint: int) -> memoryview:
+        return self._buffer
+
+    def buffer_updated(self, nbytes: int) -> None:
+        data = bytes(self._buffer[:nbytes])
         self.unanswered, self._quiet_ticks = False, 0
         self._first_bytes += data[: 12 - len(self._first_bytes)]
         try:

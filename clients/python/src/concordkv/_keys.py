@@ -3,7 +3,7 @@
 import inspect
 import json
 import warnings
-from dataclasses import dataclass
+from dataclasses import dataclass, fields, make_dataclass
 from typing import Any, TypeAlias
 
 from .proto.etcd import kv_pb2, rpc_pb2
@@ -104,8 +104,14 @@ class Page:
     """The current revision of the range's shard. It is 0 for a range in several shards: use `snapshot` there."""
 
 
+_UnfrozenKeyValue = make_dataclass("_UnfrozenKeyValue", [each.name for each in fields(KeyValue)], slots=True)
+
+
 def to_pair(kv: kv_pb2.KeyValue) -> KeyValue:
-    return KeyValue(kv.key, kv.value, kv.create_revision, kv.mod_revision, kv.version, kv.lease)
+    """Freezes the pair after its construction. The constructor of a frozen class would dominate the cost of a scan."""
+    pair: KeyValue = _UnfrozenKeyValue(kv.key, kv.value, kv.create_revision, kv.mod_revision, kv.version, kv.lease)
+    pair.__class__ = KeyValue
+    return pair
 
 
 def to_page(answer: rpc_pb2.RangeResponse) -> Page:

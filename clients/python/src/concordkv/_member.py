@@ -131,7 +131,7 @@ class Member:
         call = connection.open(self.path(method.path), headers, deadline - time.monotonic() if single else None)
         call.send(body, last=True)
         try:
-            if not await call.wait(deadline - time.monotonic(), for_end=single):
+            if not await call.wait(deadline, for_end=single):
                 raise self.overdue()
         except BaseException:
             call.cancel()

@@ -5,13 +5,13 @@ The watches at one member share a stream of etcd's `Watch`, and in a sharded key
 
 import asyncio
 import time
-from contextlib import suppress
 
 from grpc import StatusCode
 
 from ._errors import ConcordError
 from ._http2 import Headers
 from ._member import Member
+from ._notifier import Notifier
 from ._router import Router
 from ._watch_streams import EtcdWatchStream, RangeWatchStream, Request, StoreWatchStream, WatchCall, WatchStream
 from .proto.concord.store_pb2 import WatchRangeRequest
@@ -36,16 +36,14 @@ class SharedWatches:
 
         One that `resumes` waits while the member confirms others. A retry would only make their queue longer.
         """
-        seconds = deadline - time.monotonic()
-        watch = (await self._stream_for(member, request, headers, deadline)).add(request)
+        seconds, changed = deadline - time.monotonic(), Notifier()
+        watch = (await self._stream_for(member, request, headers, deadline)).add(request, changed.notify)
         try:
             while not watch.ready:
                 end = max(deadline, watch.stream.last_confirmed + seconds) if resumes else deadline
                 if end <= time.monotonic():
                     raise member.overdue()
-                with suppress(TimeoutError):
-                    async with asyncio.timeout(end - time.monotonic()):
-                        await watch.changed()
+                await changed.wait(end)
             watch.peek()
         except BaseException:
             watch.close()
@@ -83,7 +81,8 @@ class SharedWatches:
             self._router.spawn(self._monitor(member))
         self._streams[member].add(opened)
 
-        def forget(_: object) -> None:
+        def forget(task: asyncio.Task[None]) -> None:
+            opened.cancelled = task.cancelled()
             opened.end(connection.error("the client is closed", StatusCode.CANCELLED))
             self._streams[member].discard(opened)
             if self._shared.get(key) is opened:

@@ -64,7 +64,7 @@ class _Job[T]:
 
         def cancel() -> None:
             if task := self._task:
-                self._loop.call_soon(task.cancel)  # after its first step, so that it awaits the work
+                task.cancel()
                 task.add_done_callback(lambda _: task.cancelled() or task.exception() or undo(task.result()))
             else:
                 self._drop_work()
@@ -79,7 +79,7 @@ class _Job[T]:
         async def run(work: Awaitable[T]) -> T:
             return await work
 
-        self._task = self._loop.create_task(run(self._work))
+        self._task = self._loop.create_task(run(self._work), eager_start=True)
         self._task.add_done_callback(lambda _: self._running.release())
 
 

@@ -1,13 +1,12 @@
 """Watches that continue at another member.
 
-A task receives the events of each watch ahead of its reader, and resumes the watch whenever its stream ends. So a busy
-reader does not let a compaction overtake its watch. With too many unread events, the task ends the watch at the member.
-It resumes when the reader has taken half of them.
+Each watch receives its events ahead of its reader, and resumes whenever its stream ends. So a busy reader does not let
+a compaction overtake its watch. With too many unread events, the watch ends at the member. It resumes when the reader
+has taken half of them. A watch has a task only while it reconnects.
 """
 
 import asyncio
 import time
-from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -30,6 +29,7 @@ from ._errors import (
 )
 from ._history import History
 from ._keys import KeyRange, KeyValue, to_pair
+from ._notifier import Notifier
 from ._resource import Resource
 from ._watch_streams import Response, WatchCall
 from .proto.concord import store_pb2
@@ -85,24 +85,24 @@ class AsyncWatch(Resource):
 
 
 class _Receiver:
-    """The state of a watch. Its task has no reference to the `AsyncWatch`, so a forgotten one is finalized."""
+    """The state of a watch. It has no reference to the `AsyncWatch`, so a forgotten one is finalized."""
 
     def __init__(self, calls: Calls, keys: KeyRange, start: Cursor, previous: bool) -> None:
         self.router = calls.router
         self.interruption: ConcordError | None = None
-        self.observer: Callable[[ConcordError | None], None] = lambda _: None
+        self.observer: Callable[[ConcordError | None], None] = _ignore
         self.history = History(name=start.history)
         self.cursor, self._received = start, Cursor(start.next_revision, start.positions.values())
         self._calls, self._keys, self._previous = calls, keys, previous
-        self._unread: deque[tuple[Sequence[kv_pb2.Event], Cursor, int]] = deque()
+        self._unread: list[tuple[Sequence[kv_pb2.Event], Cursor, int]] = []
         """The lists, each with its progress and its bytes."""
         self._unread_bytes = self._incomplete_bytes = 0
         self._fragments: list[kv_pb2.Event] = []
         self._failure: Exception | None = None
-        self._changed = asyncio.Event()
+        self._changed = Notifier()
         self._call: WatchCall | None = None
         self._task: asyncio.Task[None] | None = None
-        self._closed = False
+        self._closed = self._paused = False
         self._retries = 0
         self._attempted = time.monotonic()
 
@@ -110,44 +110,65 @@ class _Receiver:
         while not self._closed:
             self.router.require_open()
             if self._unread:
-                events, progress, size = self._unread.popleft()
+                events, progress, size = self._unread.pop(0)
                 self.cursor.advance(progress)
                 self._unread_bytes -= size
-                self.resume()
+                self._paused &= self._unread_bytes > MAX_UNREAD_BYTES / 2
+                self._resume()
                 return events
             if failure := self._failure:
                 self._failure = None  # a further read tries again
                 raise failure
-            self.resume()
-            self._changed.clear()
+            self._resume()
             await self._changed.wait()
         raise StopAsyncIteration
-
-    def resume(self) -> None:
-        if (not self._task or self._task.done()) and not self._failure and self._unread_bytes <= MAX_UNREAD_BYTES / 2:
-            self._task = self.router.spawn(self._follow())
-            self._task.add_done_callback(lambda _: self._changed.set())
 
     def stop(self) -> None:
         self._closed = True
         self._unread.clear()
-        if self._task and not self.router.inherited:
+        if not self.router.inherited:
             self._disconnect()
-            self._task.cancel()
+            self._changed.notify()
+            if self._task:
+                self._task.cancel()
 
-    async def _follow(self) -> None:
+    @property
+    def _needs_call(self) -> bool:
+        return not (self._call or self._paused or self._failure or self._closed)
+
+    def _resume(self) -> None:
+        if self._needs_call and (not self._task or self._task.done()):
+            self._task = self.router.spawn(self._reconnect())
+            self._task.add_done_callback(self._reconnected)
+
+    def _reconnected(self, task: asyncio.Task[None]) -> None:
+        if task is self._task:
+            self._task = None
+        self._changed.notify()
+
+    def _drain(self) -> None:
+        """Handles a change of the call."""
+        cancelled = self._call and self._call.stream.cancelled
         try:
-            while not (self._call and self._call.ready and self._unread_bytes > MAX_UNREAD_BYTES):
-                if not self._call:
-                    await self._reconnect()
-                elif self._call.ready:
-                    self._receive(self._call)
+            while self._call and self._call.ready:
+                if self._unread_bytes > MAX_UNREAD_BYTES:
+                    self._paused = True
+                    self._disconnect()
                 else:
-                    self._interrupt(self._call.stream.interruption)
-                    await self._call.changed()
-        except Exception as error:  # a function for the password can raise anything
-            self._failure = error
+                    self._receive(self._call)
+            if self._call:
+                self._interrupt(self._call.stream.interruption)
+        except Exception as error:
+            self._fail(error)
+        if cancelled:
+            self._changed.notify()  # only a reader may resume it: a new task could outlive its event loop
+        else:
+            self._resume()
+
+    def _fail(self, error: Exception) -> None:
+        self._failure = error
         self._disconnect()
+        self._changed.notify()
 
     def _interrupt(self, reason: ConcordError | None) -> None:
         self.interruption = reason
@@ -159,7 +180,7 @@ class _Receiver:
         if events:
             self._unread.append((events, progress, size := self._incomplete_bytes + _LIST_BYTES))
             self._unread_bytes += size
-            self._changed.set()
+            self._changed.notify()
         else:
             (self._unread[-1][1] if self._unread else self.cursor).advance(progress)
         self._incomplete_bytes = 0
@@ -191,6 +212,8 @@ class _Receiver:
             raise UnreachableError(f"{stream.member.endpoint.text} has not reached the state of the watch yet")
         self._call, self.cursor.history = call, self.history.name
         self._receive(call)  # the first answer has the position, and no events
+        call.listener = self._drain
+        self._drain()
 
     async def _open(self) -> WatchCall:
         start = self._received.next_revision
@@ -228,16 +251,18 @@ class _Receiver:
         self._call, self._fragments, self._incomplete_bytes = None, [], 0
 
     async def _reconnect(self) -> None:
-        self._retries += 1
-        await asyncio.sleep(self._attempted + backoff(self._retries) - time.monotonic())
-        self._attempted = time.monotonic()
-        try:
-            await self.connect()
-            self._retries = 0
-        except ConcordError as error:
-            if not error.temporary:
-                raise
-            self._interrupt(error)
+        while self._needs_call:
+            self._retries += 1
+            await asyncio.sleep(self._attempted + backoff(self._retries) - time.monotonic())
+            self._attempted = time.monotonic()
+            try:
+                await self.connect()
+                self._retries = 0
+            except Exception as error:  # a function for the password can raise anything
+                if isinstance(error, ConcordError) and error.temporary:
+                    self._interrupt(error)
+                else:
+                    self._fail(error)
 
     def _receive(self, call: WatchCall) -> None:
         try:
@@ -277,8 +302,11 @@ async def open_watch(
     receiver.history.reach(reported)
     await receiver.locate()
     await receiver.connect()
-    receiver.resume()
     return AsyncWatch(receiver)
+
+
+def _ignore(_: ConcordError | None) -> None:
+    pass
 
 
 def _compacted(reason: str, name: str) -> CompactedError:

@@ -3,12 +3,12 @@
 A stream never waits for a reader, and ends with its last watch.
 """
 
-import asyncio
 import copy
 import itertools
 import time
 from abc import ABC, abstractmethod
 from collections import deque
+from collections.abc import Callable
 
 from ._errors import ConcordError, RejectedError
 from ._http2 import Call, Headers, status_code
@@ -27,23 +27,19 @@ _NO_ID = -1
 class WatchCall:
     """One watch of a stream. Its one reader takes the messages at once, or closes it."""
 
-    __slots__ = ("_buffer", "_changed", "failure", "id", "stream")
+    __slots__ = ("_buffer", "failure", "id", "listener", "stream")
 
-    def __init__(self, stream: WatchStream) -> None:
+    def __init__(self, stream: WatchStream, listener: Callable[[], None]) -> None:
         self.stream = stream
         self.id = _NO_ID
         self.failure: RejectedError | None = None
-        self._buffer: deque[tuple[Response, int]] = deque()
-        self._changed = asyncio.Event()
+        self.listener = listener
+        """Called after a message, the end, or a change of the stream's `interruption`, but not after `close`."""
+        self._buffer: list[tuple[Response, int]] = []
 
     @property
     def ready(self) -> bool:
         return bool(self._buffer or self.failure)
-
-    async def changed(self) -> None:
-        """Waits for a message, the end, or a change of the stream's `interruption`."""
-        self._changed.clear()
-        await self._changed.wait()
 
     def peek(self) -> Response:
         """Returns the next message of a watch that is `ready`, or raises the reason of its end."""
@@ -53,23 +49,24 @@ class WatchCall:
 
     def take(self) -> tuple[Response, int]:
         """As `peek`, with the encoded size."""
-        return self.peek(), self._buffer.popleft()[1]
+        return self.peek(), self._buffer.pop(0)[1]
 
     def deliver(self, message: Response, size: int) -> None:
         self._buffer.append((message, size))
-        self._changed.set()
+        self.listener()
 
     def close(self) -> None:
+        self.listener = lambda: None
         if not self.failure:
             self.stream.withdraw(self)
             self.finish(self.stream.ended())
 
     def finish(self, failure: RejectedError) -> None:
         self.failure = failure
-        self._changed.set()
         self.stream.watches.discard(self)
         if not self.stream.watches:
             self.stream.call.cancel()
+        self.listener()
 
 
 class WatchStream(ABC):
@@ -84,18 +81,20 @@ class WatchStream(ABC):
         self.last_confirmed = 0.0
         self.interruption: ConcordError | None = None
         """Why no member passes a check at the moment."""
+        self.cancelled = False
+        """Whether its task was cancelled, as at the end of the client or its event loop."""
         self._by_id: dict[int, WatchCall] = {}
 
-    def add(self, request: Request) -> WatchCall:
-        self.watches.add(watch := WatchCall(self))
+    def add(self, request: Request, listener: Callable[[], None]) -> WatchCall:
+        self.watches.add(watch := WatchCall(self, listener))
         self._create(watch, request)
         return watch
 
     def interrupt(self, reason: ConcordError | None) -> None:
-        if bool(reason) != bool(self.interruption):
-            for watch in self.watches:
-                watch._changed.set()
-        self.interruption = reason
+        changed, self.interruption = bool(reason) != bool(self.interruption), reason
+        if changed:
+            for watch in [*self.watches]:
+                watch.listener()
 
     def end(self, failure: RejectedError) -> None:
         self._by_id.clear()
