@@ -52,6 +52,9 @@ final class CopyAttempt {
   /// The time at which `retained` was sent.
   private long retainedNanos;
 
+  /// The time at which the last poll has started.
+  private long pollStartNanos;
+
   /// The time of the source's last response to a poll.
   private long polledNanos;
 
@@ -103,6 +106,7 @@ final class CopyAttempt {
     if (!job.runs(this)) {
       return;
     }
+    pollStartNanos = now();
     var durable = committed;
     if (retained != null
         && now() - retainedNanos < (durable.equals(retained) ? RENEW_NANOS : RETAIN_NANOS)) {
@@ -257,7 +261,10 @@ final class CopyAttempt {
   private void endPoll() {
     confirmReports();
     commit();
-    job.env.loop().after(job.pollPause(), this::poll);
+    // The round trips to a distant source count towards the pause. A slow source still gets one.
+    var pause = job.pollPause();
+    long restNanos = pause.toNanos() - (now() - pollStartNanos);
+    job.env.loop().after(Duration.ofNanos(Math.max(restNanos, pause.toNanos() / 10)), this::poll);
   }
 
   /// Reads the positions of a group, after a catalog that was read after the waiting items.

@@ -52,7 +52,7 @@ public final class CopyJob {
     default void destinationFailed(ConcordException error) {}
   }
 
-  /// @param poll the pause between two polls
+  /// @param poll the time from the start of a poll to that of the next, unless a poll takes longer
   /// @param commit the least time between two commits. A new shard is committed at once
   /// @param parallel the number of shards that are read at the same time
   /// @param skipped the names of keyspaces that count as dropped
