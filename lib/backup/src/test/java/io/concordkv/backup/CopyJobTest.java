@@ -3,6 +3,7 @@ package io.concordkv.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.backup.copy.CopyJob;
+import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalSource;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ConcordException;
@@ -36,6 +37,13 @@ final class CopyJobTest implements CopyJob.Listener {
           destination,
           new CopyJob.Options(Duration.ofMillis(50), Duration.ZERO, 2, List.of()),
           this);
+
+  private int polls;
+
+  @Override
+  public void polled(ClusterCatalog catalog, ShardPositions positions) {
+    polls++;
+  }
 
   @Override
   public void sourceFailed(long shard, ConcordException error) {
@@ -88,6 +96,17 @@ final class CopyJobTest implements CopyJob.Listener {
     run();
     assertThat(destination.cut.of(1)).isEqualTo(COPIED + later + 1);
     assertThat(destinationErrors).isEmpty();
+  }
+
+  @Test
+  void the_round_trips_of_a_poll_count_towards_its_pause() {
+    copyFirstRecords();
+    cluster.delay = Duration.ofMillis(6);
+    polls = 0;
+
+    run();
+
+    assertThat(polls).isBetween(18, 21);
   }
 
   @Test

@@ -52,6 +52,10 @@ final class ModelCluster implements JournalSource {
   final TreeMap<Long, JournalSource.Records> reads = new TreeMap<>();
 
   boolean unreachable;
+
+  /// The least time that each request and each response takes.
+  Duration delay = Duration.ZERO;
+
   long leaderless;
   int keysHash;
   ShardPositions retained = ShardPositions.NONE;
@@ -281,7 +285,7 @@ final class ModelCluster implements JournalSource {
 
   private void later(Runnable task) {
     env.loop()
-        .after(Duration.ofMillis(chance.nextInt(faults && chance.nextInt(8) == 0 ? 200 : 5)), task);
+        .after(delay.plusMillis(chance.nextInt(faults && chance.nextInt(8) == 0 ? 200 : 5)), task);
   }
 
   @Override
