@@ -14,10 +14,15 @@ import {
   type RequestOp,
   RequestOpSchema,
   Compare_CompareResult as Result,
+  RangeRequest_SortOrder as SortOrder,
+  RangeRequest_SortTarget as SortTarget,
   Compare_CompareTarget as Target,
 } from "./proto/etcd/rpc_pb.js";
 
 export type Operation = { put: Data; value: Data; lease?: bigint } | { delete: Keys } | { get: Keys };
+/** The read of the key in a range that was created first, without its value. It is internal. */
+export const GET_OLDEST = Symbol("the oldest key of a range");
+type AnyOperation = Operation | { [GET_OLDEST]: KeyRange };
 export type Condition = Compare;
 
 export interface BatchOptions extends WriteOptions {
@@ -154,8 +159,8 @@ export async function* readPages(
 
 export async function execute(
   calls: Calls,
-  operations: readonly Operation[],
-  options: BatchOptions & RequestOptions,
+  operations: readonly AnyOperation[],
+  options: Pick<BatchOptions, "when"> & { otherwise?: readonly AnyOperation[] } & RequestOptions,
 ): Promise<BatchResult> {
   const [success, failure] = [operations.map(toRequest), options.otherwise?.map(toRequest) ?? []];
   const reads = [...success, ...failure].every((each) => each.request.case === "requestRange");
@@ -174,7 +179,12 @@ export async function execute(
   return result;
 }
 
-function toRequest(operation: Operation): RequestOp {
+function toRequest(operation: AnyOperation): RequestOp {
+  if (GET_OLDEST in operation) {
+    const order = { sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND };
+    const value = { ...operation[GET_OLDEST], ...order, limit: 1n, keysOnly: true };
+    return create(RequestOpSchema, { request: { case: "requestRange", value } });
+  }
   if ("put" in operation) {
     checkNames(operation, "put", "value", "lease");
     const value = { key: toBuffer(operation.put), value: toBuffer(operation.value), lease: operation.lease };

@@ -3,7 +3,7 @@
 
 import { status } from "@grpc/grpc-js";
 import { backoff } from "./backoff.js";
-import { type Condition, compare, execute, missing, type Page, readPage } from "./batch.js";
+import { type Condition, compare, execute, GET_OLDEST, missing, type Page, readPage } from "./batch.js";
 import { lockNameAdvice } from "./buckets.js";
 import type { Calls } from "./calls.js";
 import {
@@ -217,9 +217,11 @@ async function queue(
   entry: { put: string; value: Data; lease: bigint },
   options: CallOptions,
 ): Promise<Victory> {
-  const read = { get: entry.put };
-  const { reads } = await execute(calls, [entry, read], { ...options, when: [missing(entry.put)], otherwise: [read] });
-  const created = reads[0]?.[0]?.createRevision;
+  const reads = [{ get: entry.put }, { [GET_OLDEST]: prefix(`${name}/`) }];
+  const joined = await execute(calls, [entry, ...reads], { ...options, when: [missing(entry.put)], otherwise: reads });
+  const [entered, owner] = joined.reads.flat();
+  if (entered && owner?.key.equals(entered.key)) return { own: entered, revision: joined.revision };
+  const created = entered?.createRevision;
   for (;;) {
     const { pairs, revision } = await readQueue(calls, name, options, created);
     const [own, before] = pairs;

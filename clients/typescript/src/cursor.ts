@@ -7,7 +7,7 @@ const MAX_REVISION = 2n ** 63n - 1n;
 
 /** The next revision of a watch, or else its positions in shards. A watch that has not begun has neither. */
 export class Cursor {
-  readonly #positions = new Map<string, WatchPosition>();
+  #positions?: Map<string, WatchPosition>;
 
   constructor(
     public nextRevision = 0n,
@@ -15,20 +15,22 @@ export class Cursor {
     /** The header `concord-history` that belongs to the revision. It is empty if it is unknown. */
     public history = "",
   ) {
-    for (const each of positions) this.#positions.set(each.from.join(), each);
+    if (positions.length > 0) this.#positions = new Map(positions.map((each) => [each.from.join(), each]));
   }
 
   get positions(): WatchPosition[] {
-    return [...this.#positions.values()];
+    return [...(this.#positions?.values() ?? [])];
   }
 
   advance(progress: Cursor): void {
     if (progress.nextRevision > this.nextRevision) this.nextRevision = progress.nextRevision;
+    if (!progress.#positions) return;
+    this.#positions ??= new Map();
     for (const [from, each] of progress.#positions) this.#positions.set(from, each);
   }
 
   toString(): string {
-    if (this.#positions.size > 0) return toCursor(this.positions);
+    if (this.#positions) return toCursor(this.positions);
     return `${this.nextRevision - 1n}${this.history && `@${this.history}`}`;
   }
 }

@@ -15,6 +15,7 @@ export interface KeyRange {
 /** A single key or a range. */
 export type Keys = Data | KeyRange;
 
+const EMPTY = Buffer.alloc(0);
 export const ZERO = Buffer.of(0);
 export const ALL_KEYS: KeyRange = { key: ZERO, rangeEnd: ZERO };
 
@@ -64,7 +65,7 @@ export function toBuffer(data: Data): Buffer {
 }
 
 export function toRange(keys: Keys): KeyRange {
-  return typeof keys === "object" && "rangeEnd" in keys ? keys : { key: toBuffer(keys), rangeEnd: Buffer.alloc(0) };
+  return typeof keys === "object" && "rangeEnd" in keys ? keys : { key: toBuffer(keys), rangeEnd: EMPTY };
 }
 
 /** Returns a key for maps, which compare buffers by identity. */

@@ -4,7 +4,7 @@ import { ConcordError } from "./errors.js";
 import type { Headers, Member } from "./member.js";
 import { WatchRangeRequestSchema } from "./proto/concord/store_pb.js";
 import type { Router } from "./router.js";
-import { type Limits, sleep } from "./waiting.js";
+import { type Limits, settles, sleep } from "./waiting.js";
 import {
   EtcdWatchStream,
   isRange,
@@ -52,7 +52,9 @@ export class SharedWatches {
       while (!watch.ready) {
         const left = Math.max(limits.deadline, resumes ? stream.lastConfirmed + millis : 0) - performance.now();
         if (left <= 0) throw this.member.overdue(stream.call.started);
-        await watch.changes.wait(left, limits.signal);
+        const changed = Promise.withResolvers<void>();
+        watch.onChange = changed.resolve;
+        await settles(changed.promise, left, limits.signal);
       }
       watch.peek();
     } catch (error) {

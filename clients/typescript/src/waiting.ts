@@ -79,25 +79,27 @@ export async function sleep(millis: number, signal?: AbortSignal, options?: { ke
 
 /** Wakes its waiters in their order. Unlike a promise, it keeps nothing of a wait that has ended. */
 export class Notifier {
-  readonly #waiters = new Set<() => void>();
+  /** It is undefined without waiters, which saves memory for each idle watch. */
+  #waiters?: Set<() => void>;
 
-  /** Returns whether a notification came in time. A wait without a limit and a signal takes little memory. */
+  /** Returns whether a notification came in time. */
   async wait(millis = Infinity, signal?: AbortSignal): Promise<boolean> {
     let wake = () => {};
     const notified = new Promise<boolean>((resolve) => {
       wake = () => resolve(true);
     });
+    this.#waiters ??= new Set();
     this.#waiters.add(wake);
     try {
       return await (millis === Infinity && !signal ? notified : settles(notified, millis, signal));
     } finally {
-      this.#waiters.delete(wake);
+      this.#waiters?.delete(wake);
     }
   }
 
   notify(): void {
-    for (const wake of this.#waiters) wake();
-    this.#waiters.clear();
+    for (const wake of this.#waiters ?? []) wake();
+    this.#waiters = undefined;
   }
 }
 

@@ -10,7 +10,6 @@ import { toBuffer } from "./keys.js";
 import { type Headers, type Member, pathOf } from "./member.js";
 import * as store from "./proto/concord/store_pb.js";
 import * as etcd from "./proto/etcd/rpc_pb.js";
-import { Notifier } from "./waiting.js";
 
 export type WatchRequest = etcd.WatchCreateRequest | store.WatchRangeRequest;
 export type WatchMessage = etcd.WatchResponse | store.WatchRangeResponse;
@@ -26,8 +25,8 @@ export class WatchCall {
   id = NO_ID;
   /** The reason of its end. */
   failure?: RejectedError;
-  /** Signals a message, the end, or a change of the stream's `interruption`. */
-  readonly changes = new Notifier();
+  /** Runs once, in a microtask after the next message, the end, or a change of the stream's `interruption`. */
+  onChange?: () => void;
   readonly #buffer: { message: WatchMessage; bytes: number }[] = [];
 
   constructor(readonly stream: WatchStream) {}
@@ -49,7 +48,12 @@ export class WatchCall {
 
   deliver(message: WatchMessage, bytes: number): void {
     this.#buffer.push({ message, bytes });
-    this.changes.notify();
+    this.notify();
+  }
+
+  notify(): void {
+    if (this.onChange) void Promise.resolve().then(this.onChange);
+    this.onChange = undefined;
   }
 
   close(): void {
@@ -60,7 +64,7 @@ export class WatchCall {
 
   finish(failure: RejectedError): void {
     this.failure = failure;
-    this.changes.notify();
+    this.notify();
     this.stream.watches.delete(this);
     if (this.stream.watches.size === 0) this.stream.call.close();
   }
@@ -103,7 +107,7 @@ export abstract class WatchStream<M extends DescMethod = DescMethod> {
   interrupt(reason: ConcordError | undefined): void {
     const changed = !reason !== !this.interruption;
     this.interruption = reason;
-    if (changed) for (const watch of this.watches) watch.changes.notify();
+    if (changed) for (const watch of this.watches) watch.notify();
   }
 
   end(failure: RejectedError): void {

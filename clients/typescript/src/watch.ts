@@ -60,7 +60,7 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   }
 
   /** @param onInterruption is called when an interruption begins or ends */
-  static async open(calls: Calls, keys: KeyRange, options: WatchOptions, onInterruption = () => {}): Promise<Watch> {
+  static async open(calls: Calls, keys: KeyRange, options: WatchOptions, onInterruption?: () => void): Promise<Watch> {
     return new Watch(await new Receiver(calls, keys, options, onInterruption).start());
   }
 
@@ -140,7 +140,7 @@ class Receiver {
     private readonly calls: Calls,
     private readonly keys: KeyRange,
     options: WatchOptions,
-    private readonly onInterruption: () => void,
+    private readonly onInterruption?: () => void,
   ) {
     this.cursor = options.after === undefined ? new Cursor() : parseCursor(String(options.after));
     this.#received.advance(this.cursor);
@@ -167,7 +167,7 @@ class Receiver {
       this.life.abort(CLOSED);
       throw error;
     }
-    this.#follow().catch((error) => this.#pause(0).then(() => this.life.abort(error)));
+    this.#resume();
     return this;
   }
 
@@ -180,15 +180,19 @@ class Receiver {
     return list.events;
   }
 
-  async #follow(): Promise<never> {
+  readonly #resume = () => {
+    this.#follow().catch((error) => this.#pause(0).then(() => this.life.abort(error)));
+  };
+
+  /** Returns when the call is idle, so that an idle watch keeps no suspended function in memory. */
+  async #follow(): Promise<void> {
     for (let call = this.#call; ; call = this.#call) {
       this.life.signal.throwIfAborted();
       if (!call) {
         await this.#findMember();
       } else if (!call.ready) {
-        const changed = call.changes.wait(); // first, since the observer of the interruption may close the watch
-        this.#interrupt(call.stream.interruption);
-        await changed;
+        call.onChange = this.#resume; // first, since the observer of the interruption may close the watch
+        return this.#interrupt(call.stream.interruption);
       } else if (this.#unreadBytes > MAX_UNREAD_BYTES) {
         await this.#pause(MAX_UNREAD_BYTES / 2);
       } else {
@@ -206,7 +210,7 @@ class Receiver {
   #interrupt(reason: ConcordError | undefined): void {
     const changed = !reason !== !this.interruption;
     this.interruption = reason;
-    if (changed) this.onInterruption();
+    if (changed) this.onInterruption?.();
   }
 
   /** The cursor of the reader gets the progress with the last unread list. */
