@@ -122,7 +122,9 @@ final class ProductionReportTest {
         "STANDBY --peer-cluster=west=http://w:1"
       })
   void one_member_with_a_risky_setting_fails_only_that_check(ProductionCheck check, String flag) {
-    cluster.getMembersBuilder(1).setReport(report(List.of(flag)));
+    // The empty flag removes the earlier targets.
+    var flags = check == ProductionCheck.BACKUP ? List.of("--backup-target=", flag) : List.of(flag);
+    cluster.getMembersBuilder(1).setReport(report(flags));
     expect(check, FAILED, "n2");
     assertThat(judged(check).isReady()).isTrue();
   }

@@ -4,11 +4,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Parses flags in the syntax of Go programs: `--f=v`, `--f v`, and both with one dash. Of a
 /// repeated flag the last one counts, as in etcd. Only the [#LISTS] add up.
 final class GoFlags {
-  /// The lists of named items that etcd lacks. An empty value removes the earlier items.
+  /// The lists of named items that etcd lacks. An item replaces an earlier one with its name, and
+  /// an empty value removes all.
   private static final Set<String> LISTS = Set.of("keyspace-listen", "backup-target");
 
   private GoFlags() {}
@@ -50,8 +53,19 @@ final class GoFlags {
 
   static void put(Map<String, String> flags, String name, String value) {
     boolean adds = LISTS.contains(name) && !value.isEmpty();
-    flags.merge(
-        name, value, (earlier, _) -> adds && !earlier.isEmpty() ? earlier + "," + value : value);
+    flags.merge(name, value, (earlier, _) -> adds ? merged(earlier, value) : value);
+  }
+
+  private static String merged(String earlier, String later) {
+    var replaced = Stream.of(later.split(",")).map(GoFlags::itemName).toList();
+    var kept =
+        Stream.of(earlier.split(","))
+            .filter(item -> !item.isEmpty() && !replaced.contains(itemName(item)));
+    return Stream.concat(kept, Stream.of(later)).collect(Collectors.joining(","));
+  }
+
+  private static String itemName(String item) {
+    return item.split("=", 2)[0];
   }
 
   static boolean known(String key) {

@@ -72,7 +72,8 @@ final class ServerSettingsTest {
   @ValueSource(strings = {"keyspace-listen", "backup-target"})
   void repeated_lists_of_named_items_add_up(String name) {
     var flags =
-        List.of("--" + name + "=old=0", "--" + name + "=", "--" + name, "a=1", "-" + name + "=b=2");
+        List.of(
+            "--" + name + "=old=0", "--" + name + "=", "--" + name, "a=1,b=0", "-" + name + "=b=2");
 
     assertThat(GoFlags.parse(flags)).isEqualTo(Map.of(name, "a=1,b=2"));
     assertThat(CommandWords.ofServer(flags).flags()).isEqualTo(Map.of(name, "a=1,b=2"));
