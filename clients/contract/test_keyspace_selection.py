@@ -138,17 +138,33 @@ class SplittingProxy(PassingMember):
 
 
 @only_concordkv
-@pytest.mark.parametrize("call", [each for each in CALLS if each[0] != "watch"], ids=lambda call: call[0])
+@pytest.mark.parametrize("call", CALLS, ids=lambda call: call[0])
 def test_an_etcd_behind_a_checked_endpoint_executes_no_call(do, server, stop_later, name, call):
     keyspace, proxy = server.create_keyspace(name), stop_later(SplittingProxy(server.endpoint))
     client = do.open(proxy.endpoint, keyspace=name, timeout=1500)
 
     def names_the_cause():
-        failure = do.failure(call[0], client, *call[1:])
+        try:
+            do(call[0], client, *call[1:])
+        except ClientError as error:
+            failure = error
+        else:
+            assert call[0] == "watch"  # A client may open it in the background.
+            failure = do.failure("next", "watch", LONG)
+            do.close("watch")
         return "has no keyspaces" in failure.message and failure.kind != "unknown"
 
     eventually(names_the_cause)
     assert (proxy.served, keyspace.contents("k")) == ([], [])
+
+
+@only_concordkv
+def test_a_call_with_a_long_timeout_does_not_wait_behind_an_etcd(do, server, stop_later, name):
+    if do("calls")[0] != "java":
+        pytest.skip("only the commands, which use this client, have calls without a practical time limit")
+    server.create_keyspace(name)
+    client = do.open(stop_later(SplittingProxy(server.endpoint)).endpoint, keyspace=name, timeout=10 * LONG)
+    assert "has no keyspaces" in do.failure("put", client, "k", 1).message
 
 
 @only_concordkv

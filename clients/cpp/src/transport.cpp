@@ -527,7 +527,7 @@ Status no_free_stream() {
 
 Status no_keyspaces() {
   return {.code = Code::unavailable,
-          .text = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)",
+          .text = "the server has no keyspaces (it is an etcd, or a proxy leads to one or drops health checks)",
           .unsent = true};
 }
 

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-var errNoKeyspaces = errors.New("the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)")
+var errNoKeyspaces = errors.New("the server has no keyspaces (it is an etcd, or a proxy leads to one or drops health checks)")
 
 // path returns the path of a call. With a keyspace, it is one that etcd lacks, if the member has offered that.
 func (m *member) path(plain string) string {

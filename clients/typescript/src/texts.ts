@@ -33,7 +33,8 @@ export const NOT_SENT = "No connection established";
 export const NO_STREAM = "the connection has no free stream";
 export const REFUSED = "Stream refused by server";
 export const EXCLUDED = "the connection was closed with GOAWAY before the request";
-export const NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)";
+export const NO_KEYSPACES =
+  "the server has no keyspaces (it is an etcd, or a proxy leads to one or drops health checks)";
 
 const UNPROCESSED = [NOT_SENT, NO_STREAM, EXCLUDED, NO_KEYSPACES, "Failed to start HTTP/2 stream"];
 

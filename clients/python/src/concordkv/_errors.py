@@ -6,7 +6,7 @@ from typing import Self
 
 from grpc import StatusCode
 
-NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)"
+NO_KEYSPACES = "the server has no keyspaces (it is an etcd, or a proxy leads to one or drops health checks)"
 
 # The beginnings of the messages, for etcd and for the reasons of cancelled watches. No other module compares texts.
 _TEXTS = {

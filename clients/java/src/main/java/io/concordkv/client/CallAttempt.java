@@ -392,7 +392,7 @@ final class CallAttempt<Q, A> {
           reported = answer;
         }
       }
-      searchAfter(member, wrongMember, answer);
+      searchAfter(member, wrongMember, atEtcd, answer);
     } else if (kind.repeatable() || (isRemote(status, trace) && failure.notExecuted())) {
       member.served();
       fail(answer);
@@ -423,14 +423,17 @@ final class CallAttempt<Q, A> {
 
   /// Continues with the next member, after a growing pause if this one has failed the call before.
   private void searchAfter(
-      MemberConnection member, boolean wrongMember, ClientException.Rejected answer) {
+      MemberConnection member,
+      boolean wrongMember,
+      boolean atEtcd,
+      ClientException.Rejected answer) {
     int failures;
     synchronized (this) {
       refusal = answer;
       failures = Objects.requireNonNullElse(failed.remove(member), 0);
       failed.put(member, failures + 1);
       searching = true; // a read gets no second copy during the pause
-      if (wrongMember) {
+      if (wrongMember || (atEtcd && failures + 1 >= PrefixedPaths.MAX_REJECTIONS)) {
         wrong.add(member);
       }
     }

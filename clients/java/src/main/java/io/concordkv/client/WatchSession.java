@@ -159,6 +159,11 @@ final class WatchSession {
     }
     if (arrival instanceof WatchConnection.Ended end) {
       stream = null;
+      if (!served
+          && PrefixedPaths.lacksKeyspaces(end.status().getStatus())
+          && fruitless >= PrefixedPaths.MAX_REJECTIONS) {
+        throw ClientException.Unreachable.of(Map.of(current.member, PrefixedPaths.NO_KEYSPACES));
+      }
       ended(current.member, end.status());
     } else if (buffer.isFull()) {
       disconnect("the reader is too far behind");

@@ -19,7 +19,10 @@ public final class PrefixedPaths implements ClientInterceptor {
   /// The status of a call or a check at a server that would ignore the keyspace.
   public static final Status NO_KEYSPACES =
       Status.UNAVAILABLE.withDescription(
-          "the server has no keyspaces (it is an etcd, or a proxy does not forward health checks)");
+          "the server has no keyspaces (it is an etcd, or a proxy leads to one or drops health checks)");
+
+  /// A call or a new watch fails after this many rejections. A proxy may alternate between servers.
+  public static final int MAX_REJECTIONS = 6;
 
   private static final String PREFIX = "concordkv.";
   private static final String ETCD = "etcdserverpb.";
