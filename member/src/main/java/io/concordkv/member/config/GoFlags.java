@@ -2,6 +2,7 @@ package io.concordkv.member.config;
 
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -65,7 +66,7 @@ final class GoFlags {
   }
 
   private static String itemName(String item) {
-    return item.split("=", 2)[0];
+    return item.split("=", 2)[0].strip().toLowerCase(Locale.ROOT);
   }
 
   static boolean known(String key) {
