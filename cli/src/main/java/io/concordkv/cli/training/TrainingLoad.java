@@ -27,7 +27,7 @@ import java.util.concurrent.Executors;
 /// recorded profiles of gRPC and Netty would mix both sides of a connection.
 ///
 /// The load resembles applications: mostly puts and reads, some transactions, a watch and a lease.
-/// A few transfers and adds use a sharded keyspace, and a few requests the HTTP gateway.
+/// A few transfers and adds use a sharded keyspace.
 public final class TrainingLoad {
   /// Connections, each with one call at a time.
   private static final int CLIENTS = 50;
@@ -73,11 +73,6 @@ public final class TrainingLoad {
     } catch (RuntimeException failure) {
       unserved.put("shards", failure.toString());
     }
-    try {
-      useGateway(endpoints.getFirst(), deadline);
-    } catch (RuntimeException failure) {
-      unserved.put("gateway", failure.toString());
-    }
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < CLIENTS; i++) {
         int number = i;
@@ -106,15 +101,6 @@ public final class TrainingLoad {
             .withDialTimeout(LIMIT)
             .withCallTimeout(LIMIT);
     return endpoint.startsWith("https") ? options.withTls(tls) : options;
-  }
-
-  private static void useGateway(String endpoint, long deadline) {
-    var requests = new TrainingRequests(endpoint);
-    long end = deadline - LIMIT.toNanos() / 2;
-    int rounds = 0;
-    do {
-      requests.send();
-    } while (++rounds < CALLS / 500 && System.nanoTime() - end < 0);
   }
 
   private static void useShards(ClientOptions options, long deadline) {
