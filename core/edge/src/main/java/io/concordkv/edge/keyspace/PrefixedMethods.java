@@ -47,7 +47,7 @@ public final class PrefixedMethods implements ServerInterceptor {
             super.sendHeaders(sent);
           }
 
-          /// A member without a leader fails the check, but still serves some reads.
+          // A member without a leader fails the check, but still serves some reads.
           @Override
           public void close(Status status, Metadata trailers) {
             if (!status.isOk()) {
