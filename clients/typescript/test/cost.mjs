@@ -66,8 +66,9 @@ async function usual(hosts) {
         .then(...puts)
         .commit();
     },
+    // With its default isolation, etcd3 reports conflicts although it is the only writer. 2 means repeatable reads.
     transaction: (size) =>
-      client.stm().transact(async (tx) => {
+      client.stm({ isolation: 2 }).transact(async (tx) => {
         for (const key of keys("account", size)) {
           await tx.get(key).buffer();
           await tx.put(key).value(value);
