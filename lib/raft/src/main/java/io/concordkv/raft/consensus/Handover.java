@@ -24,6 +24,9 @@ final class Handover {
   /// A follower is faster if the stall lasts this many times as long as its acknowledgements.
   private static final int FASTER = 4;
 
+  /// An earlier delay of a follower counts with at most this many election timeouts.
+  private static final int DOUBTED_TIMEOUTS = 2;
+
   private final MemberState self;
   private final Followers followers;
   private final Confirmation confirmation;
@@ -145,8 +148,9 @@ final class Handover {
     var heirs = new TreeSet<Long>();
     for (var peer : followers.all()) {
       // One quick acknowledgement does not show that a slow disk has recovered.
-      boolean doubted =
-          peer.delay().isSlow() && self.stalledTicks / FASTER < self.config.electionTicks();
+      int slowTicks =
+          Math.min(peer.delay().slowDelayTicks(), DOUBTED_TIMEOUTS * self.config.electionTicks());
+      boolean doubted = self.stalledTicks / FASTER < slowTicks;
       if (isFaster(peer) && !doubted && mayTakeOver(peer)) {
         heirs.add(peer.member());
       }

@@ -21,6 +21,9 @@ public final class AckDelay {
   /// The ticks for which the follower still counts as slow.
   private int slowTicks;
 
+  /// The last delay that has made it count as slow.
+  private int lastSlowTicks;
+
   /// The follower has responded to a heartbeat.
   public void answered(int heartbeatTicks) {
     answerTicks = heartbeatTicks;
@@ -41,6 +44,7 @@ public final class AckDelay {
       awaited = expected > follower.match() ? expected : 0;
     } else if (answerTicks > 0 && ++waitedTicks >= electionTicks) {
       slowTicks = SLOW_TIMEOUTS * electionTicks;
+      lastSlowTicks = waitedTicks;
     }
     answerTicks = Math.max(0, answerTicks - 1);
   }
@@ -48,6 +52,11 @@ public final class AckDelay {
   /// An estimate of the next delay.
   public int ticks() {
     return waitedTicks + previousTicks;
+  }
+
+  /// The last long delay of a follower that [is slow][#isSlow], and otherwise 0.
+  public int slowDelayTicks() {
+    return isSlow() ? lastSlowTicks : 0;
   }
 
   /// Whether a recent acknowledgement has taken an election timeout or more.
