@@ -68,7 +68,7 @@ class Table:
                 else:
                     etcd += self._ratios(row, column, self._references.get((row, column)))
                 growth += self._ratios(row, column, small if row.size else None, 10)
-        return {"etcd": etcd, "one shard": shards, "ten small inputs": growth}
+        return {"with etcd": etcd, "of one shard": shards, "of ten small inputs": growth}
 
     def print(self) -> None:
         print(f"| caller / server (ratio to etcd) | unit | {' | '.join(self._columns)} |")
@@ -76,7 +76,7 @@ class Table:
         order = list(dict.fromkeys(row.feature for row in self._costs))
         for row in sorted(self._costs, key=lambda row: (order.index(row.feature), row.figure, row.sharded, row.size)):
             print(f"| {row} | {row.figure} | {' | '.join(self._cell(row, column) for column in self._columns)} |")
-        print("\n| the worst ratios | interface | process | against | ratio |\n|---|---|---|---|---:|")
+        print("\n| the worst ratios | interface | process | against the cost | ratio |\n|---|---|---|---|---:|")
         for against, ratios in self._comparisons().items():
             # One line for each feature, so that it does not hide all others.
             worst = {text.split(",")[0]: (ratio, text) for ratio, text in sorted(ratios)}

@@ -5,7 +5,7 @@ import io.concordkv.transport.Lane;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// One lane to one peer: a queue of frames, and the choice of the connection that sends them.
@@ -29,7 +29,7 @@ final class Link {
   private final PeerConfig config;
   private final PeerHost host;
   private final Handshake.Hello hello;
-  private final Executor senderThread;
+  private final Consumer<Runnable> senderThread;
   private final LinkDialer dialer;
 
   /// Whether a connection can send frames.
@@ -83,7 +83,7 @@ final class Link {
 
   /// A connection accepts frames again.
   void writable() {
-    senderThread.execute(sender::drain);
+    senderThread.accept(sender::drain);
   }
 
   private @Nullable Line line() {
@@ -199,7 +199,7 @@ final class Link {
       }
     }
     var line = line();
-    senderThread.execute(() -> sender.use(line));
+    senderThread.accept(() -> sender.use(line));
     boolean lost = open && line == null;
     open = line != null;
     if (lost && closedByPeer && hello.lane() == Lane.CONTROL) {

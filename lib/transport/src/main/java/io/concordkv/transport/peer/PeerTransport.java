@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -150,7 +149,7 @@ public final class PeerTransport implements Transport {
     var thread = threadOf(frame.lane());
     if (thread != null) {
       if (dataPosted.compareAndSet(false, true)) {
-        thread.execute(this::drainData);
+        thread.accept(this::drainData);
       }
     } else if (frame.lane() == Lane.CONTROL) {
       wake();
@@ -164,7 +163,7 @@ public final class PeerTransport implements Transport {
   }
 
   /// The thread that writes the frames of a lane, or null if that of the host does.
-  @Nullable Executor threadOf(Lane lane) {
+  @Nullable Consumer<Runnable> threadOf(Lane lane) {
     return lane == Lane.DATA ? wire.dataThread() : null;
   }
 

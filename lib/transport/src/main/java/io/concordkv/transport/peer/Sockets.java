@@ -28,7 +28,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -92,7 +91,7 @@ public final class Sockets implements PeerHost {
   }
 
   /// Posts a task to a thread that may have ended, together with its connections.
-  public static void execute(Executor thread, Runnable task) {
+  public static void execute(EventExecutor thread, Runnable task) {
     try {
       thread.execute(task);
     } catch (RejectedExecutionException closed) {

@@ -1,7 +1,7 @@
 package io.concordkv.transport.peer;
 
 import java.net.InetSocketAddress;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The protocol-specific part of a transport, implemented for TCP and gRPC. All calls and callbacks
@@ -21,7 +21,7 @@ public interface Wire extends AutoCloseable {
 
   /// The thread to which a connection of the data lane moves after its welcome, or null if it
   /// stays. That thread reports reads, and writes frames; all other events return to the host.
-  default @Nullable Executor dataThread() {
+  default @Nullable Consumer<Runnable> dataThread() {
     return null;
   }
 

@@ -21,7 +21,7 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The TCP wire.
@@ -36,7 +36,7 @@ public final class TcpWire implements Wire {
   private final List<Channel> listeners = new ArrayList<>();
 
   private final @Nullable EventLoop dataLoop;
-  private final @Nullable Executor dataThread;
+  private final @Nullable Consumer<Runnable> dataThread;
 
   /// @param dataLoop the [thread for data][Wire#dataThread], or null
   public TcpWire(Sockets sockets, PeerConfig config, PeerTls tls, @Nullable EventLoop dataLoop) {
@@ -92,7 +92,7 @@ public final class TcpWire implements Wire {
   }
 
   @Override
-  public @Nullable Executor dataThread() {
+  public @Nullable Consumer<Runnable> dataThread() {
     return dataThread;
   }
 
