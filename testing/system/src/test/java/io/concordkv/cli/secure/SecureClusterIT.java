@@ -63,6 +63,11 @@ final class SecureClusterIT {
       cluster.found();
       cluster.certificates().rekeyClient(KeyPairGenerator.getInstance("Ed448").generateKeyPair());
       try (var client = cluster.clientAt(0)) {
+        if (Boolean.getBoolean("io.netty.handler.ssl.noOpenSsl")) {
+          // The member already runs with the remedy.
+          assertThat(client.kv().get("a")).isEmpty();
+          return;
+        }
         assertThatThrownBy(() -> client.kv().get("a"))
             .isInstanceOf(ClientException.Unreachable.class);
       }
