@@ -25,6 +25,7 @@ import io.concordkv.tls.context.TlsContext;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.BufferedOutputStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntSupplier;
 import java.util.logging.Level;
@@ -77,7 +78,9 @@ public final class Concord {
                   output,
                   _ ->
                       TrainingCommands.run(
-                          List.of(rest.getFirst().split(",", -1)), Concord::execute));
+                          List.of(rest.getFirst().split(",", -1)),
+                          Path.of(rest.getLast()),
+                          Concord::execute));
           case "train-load" ->
               TrainingLoad.run(List.of(rest.getFirst().split(",", -1)), rest.getLast());
           default -> client(output, session -> execute(session, exact));

@@ -51,7 +51,7 @@ public final class TrainingRun {
     }
   }
 
-  /// Runs clusters with and without TLS under load, and restarts one with its data. The compiler
+  /// Runs clusters with and without TLS under load, and restarts them with their data. The compiler
   /// omits the paths that no profile has, so both kinds need a load.
   private static void rehearse(Path directory) throws IOException, InterruptedException {
     var _ = DirectoryProblem.of(directory);
@@ -59,14 +59,10 @@ public final class TrainingRun {
     var secureDirectory = directory.resolve("secure");
     var certificates = TrainingCertificates.write(secureDirectory);
     var secure = members(secureDirectory, "https", certificates::serverFlags);
-    var load =
-        List.of(
-            "train-load", endpoints(plain) + "," + endpoints(secure), secureDirectory.toString());
     var all = Stream.concat(plain.stream(), secure.stream()).toList();
-    serve(all, () -> client(load, ""));
-    var commands = List.of("train-commands", endpoints(plain).replace("http://", ""));
+    serve(all, () -> client("train-load", all, secureDirectory, ""));
     var record = System.getenv().getOrDefault("CONCORD_TRAIN_COMMANDS_OPTS", "");
-    serve(plain, () -> client(commands, record));
+    serve(all, () -> client("train-commands", all, secureDirectory, record));
     CompilerPriority.lower();
   }
 
@@ -139,11 +135,13 @@ public final class TrainingRun {
   /// Runs clients in another process, because the cache of servers has no classes of clients.
   ///
   /// @param javaOptions instead of the options that record this process
-  private static void client(List<String> arguments, String javaOptions)
+  private static void client(
+      String command, List<Start> members, Path certificates, String javaOptions)
       throws IOException, InterruptedException {
-    var command = new ArrayList<>(arguments);
-    command.addFirst(System.getProperty("concord.launcher", ""));
-    var builder = new ProcessBuilder(command).inheritIO();
+    var launcher = System.getProperty("concord.launcher", "");
+    var builder =
+        new ProcessBuilder(launcher, command, endpoints(members), certificates.toString())
+            .inheritIO();
     builder.environment().put("CONCORD_JAVA_OPTS", javaOptions);
     var clients = builder.start();
     if (!clients.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {

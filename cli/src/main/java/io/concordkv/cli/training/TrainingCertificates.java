@@ -64,6 +64,15 @@ public final class TrainingCertificates {
         .toList();
   }
 
+  /// The flags of a command. The kinds of keys alternate with `number`.
+  static List<String> commandFlags(Path directory, int number) {
+    var own = directory.resolve(KINDS.get(number % KINDS.size()));
+    return List.of(
+        "--cert=" + own + ".pem",
+        "--key=" + own + ".key",
+        "--cacert=" + directory.resolve("ca.pem"));
+  }
+
   static TlsSettings clientSettings(Path directory) {
     return TlsSettings.DEFAULT
         .withCertificate(
