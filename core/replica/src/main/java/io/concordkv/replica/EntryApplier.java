@@ -31,6 +31,9 @@ final class EntryApplier {
   /// Whether the state machine is applying a batch. At most one batch runs.
   private boolean busy;
 
+  /// The index of the last entry of the running batch. It has a meaning only while `busy`.
+  private long runningThrough;
+
   /// Whether a snapshot is being installed. No batch starts meanwhile.
   private boolean paused;
 
@@ -57,6 +60,11 @@ final class EntryApplier {
   /// the log, and ahead of [#now] while the state lacks entries.
   long reported() {
     return reported;
+  }
+
+  /// The highest index that the state has, or that its running batch can give it.
+  long reach() {
+    return busy ? runningThrough : now.last().index();
   }
 
   boolean busy() {
@@ -126,6 +134,7 @@ final class EntryApplier {
         return;
       }
       busy = true;
+      runningThrough = batch.getLast().index();
       long bytes = 0;
       Configuration configuration = now.configuration();
       for (var entry : batch) {

@@ -105,9 +105,9 @@ final class StateRenewal {
     }
   }
 
-  /// The index that a useful state must contain.
+  /// The index that a useful state must contain. A hold does not stop the running batch.
   private long needed() {
-    return Math.max(applying.now().last().index(), raft.status().first() - 1);
+    return Math.max(applying.reach(), raft.status().first() - 1);
   }
 
   /// Takes a received state; false if it is too old, or if applied entries could still overtake it.

@@ -219,6 +219,21 @@ final class SnapshotInstallerTest {
     assertContinuesFrom(9);
   }
 
+  @Test
+  void a_repair_refuses_a_state_that_the_running_batch_overtakes() {
+    member.machine().stuck = true;
+    append(6, 7, 7);
+    var repair = damage();
+
+    var _ = offer(repair, 6);
+    member.machine().stuck = false;
+    settle();
+
+    assertThat(outcome(repair)).isEqualTo(State.FAILED);
+    assertThat(offer(lastRequest(), 7)).isEqualTo(State.INSTALLED);
+    assertContinuesFrom(7);
+  }
+
   /// A new repair applies entries until its first request, so they may overtake the late state.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
