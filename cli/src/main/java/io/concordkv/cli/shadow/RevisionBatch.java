@@ -17,7 +17,8 @@ import java.util.List;
 /// sends this same request once for each revision, which makes their order irrelevant. Nested
 /// conditions select the next [EtcdTransaction] by binary search.
 record RevisionBatch(List<RevisionQueue.Change> changes, TxnRequest request) {
-  static final int MAX_REVISIONS = 32;
+  /// A larger batch waits for fewer syncs of etcd, but its cost grows with the square of its size.
+  static final int MAX_REVISIONS = 12;
 
   /// Limits the write amplification: etcd logs the whole request for each revision.
   private static final int MAX_BYTES = 16 << 10;
