@@ -112,9 +112,10 @@ class Commands:
         assert process.stdout
         while not select.select([process.stdout], [], [], 0.1)[0]:
             write()
-        process.send_signal(signal.SIGINT)
+        # A benchmark in the background of a script ignores SIGINT, and so do its commands.
+        process.send_signal(signal.SIGTERM)
         process.stdout.read()
-        return finish(process, 130, -signal.SIGINT)
+        return finish(process, 128 + signal.SIGTERM, -signal.SIGTERM)
 
     def peak_mib(self) -> float:
         return self._peak_mib
