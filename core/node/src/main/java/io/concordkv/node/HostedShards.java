@@ -16,10 +16,12 @@ import io.concordkv.node.maintenance.SweepRounds;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.LogEvidence;
 import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.order.RevisionOrder;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.ShardQuota;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
+import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.sharded.LocalReplica;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.node.table.Member;
@@ -48,6 +50,7 @@ final class HostedShards {
   private final FeatureLevels levels;
   private final ShardLimits limits;
   private final ShardedLeases leases;
+  private final RevisionOrder order;
   private final ShardMapFollower follower;
   private final DroppedShardPurge purge;
   private final SoleVoterCheck soleVoters;
@@ -94,6 +97,14 @@ final class HostedShards {
             transport,
             () -> defaultShard().stateMachine(),
             this::replica);
+    order =
+        new RevisionOrder(
+            env,
+            config,
+            identity.member(),
+            transport,
+            () -> defaultShard().stateMachine().shardMap(),
+            this::context);
     var admission = new FairAdmission(env, config);
     limits =
         new ShardLimits(
@@ -109,6 +120,7 @@ final class HostedShards {
             levels,
             this::defaultShard,
             leases,
+            order,
             admission,
             limits.node(),
             late,
@@ -199,6 +211,15 @@ final class HostedShards {
   @Nullable LocalReplica replica(long id) {
     var shard = shards.get(id);
     return shard == null ? null : shard.local();
+  }
+
+  RevisionOrder order() {
+    return order;
+  }
+
+  private @Nullable ShardContext context(long id) {
+    var shard = shards.get(id);
+    return shard == null ? null : shard.parts.context;
   }
 
   private void delete(HostedShard shard) {

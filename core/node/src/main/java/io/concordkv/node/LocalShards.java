@@ -3,6 +3,7 @@ package io.concordkv.node;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.limits.MemoryShare;
 import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.order.RevisionOrder;
 import io.concordkv.node.requests.NodeLoop;
 import java.util.Collection;
 import java.util.List;
@@ -73,5 +74,10 @@ public final class LocalShards {
   /// The free space on the disk that the log and the compactions need. On the loop.
   public long diskReserveBytes() {
     return shards.limits().diskReserveBytes();
+  }
+
+  /// The revisions of the keyspaces that have a sequencer.
+  public RevisionOrder order() {
+    return shards.order();
   }
 }

@@ -22,6 +22,7 @@ import io.concordkv.node.members.MemberCalls;
 import io.concordkv.node.members.MemberIntroductions;
 import io.concordkv.node.members.UndialedMember;
 import io.concordkv.node.members.UserReplication;
+import io.concordkv.node.order.RevisionOrder;
 import io.concordkv.node.requests.NodeLoop;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.sharded.ShardSplits;
@@ -177,6 +178,11 @@ public final class Node {
   /// The state of an upgrade, and its finalization. On the loop.
   public ClusterUpgrade upgrade() {
     return parts.upgrade;
+  }
+
+  /// The revisions of the keyspaces that have a sequencer.
+  public RevisionOrder order() {
+    return parts.shards.order();
   }
 
   /// Splits of shards.

@@ -222,7 +222,7 @@ final class NodeAssembly {
         List.of(
             sweeping(() -> lossHorizon.release(shards.hasFetchedMap(), shards.hasStartedAll()))));
     components.add(control.components());
-    components.add(List.of(ids, cuts, upgrade, clocks, backups));
+    components.add(List.of(shards.order(), ids, cuts, upgrade, clocks, backups));
     components.add(List.of(sweeping(this::sweepSplits), splits));
     components.add(List.of(forDueShards(transactions::sweep), transactions));
     components.add(List.of(forDueShards(lostVersions::sweep)));

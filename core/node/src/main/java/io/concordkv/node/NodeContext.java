@@ -8,6 +8,7 @@ import io.concordkv.node.keyed.ResultBudget;
 import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.order.RevisionOrder;
 import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Transport;
@@ -24,6 +25,7 @@ record NodeContext(
     FeatureLevels levels,
     Supplier<HostedShard> defaultShard,
     ShardedLeases leases,
+    RevisionOrder order,
     FairAdmission admission,
     NodeLimits limits,
     LateParts late,

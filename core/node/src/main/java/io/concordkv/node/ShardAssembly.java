@@ -8,6 +8,7 @@ import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.access.CallerGuard;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;
@@ -22,6 +23,7 @@ import io.concordkv.node.maintenance.CorruptionRepair;
 import io.concordkv.node.maintenance.ShardMaintenance;
 import io.concordkv.node.members.MemberChanges;
 import io.concordkv.node.members.ShardMembers;
+import io.concordkv.node.order.ShardHorizon;
 import io.concordkv.node.placement.DepartureCheck;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.KeyspaceReads;
@@ -104,6 +106,9 @@ final class ShardAssembly {
       state.close();
       throw identity.removed();
     }
+    if (isOrdered(node, site)) {
+      state.store().joinOrder();
+    }
     var replica =
         node.host().start(env, config.replica(identity.member(), site.id(), site.first()), state);
     // A random start: late responses to requests of an earlier process match no request of this
@@ -123,7 +128,7 @@ final class ShardAssembly {
             node.transport(),
             !site.isDefault(),
             departures);
-    context = context(node, env, config, site.id(), state, replica, changes, life);
+    context = context(node, env, config, site, state, replica, changes, life);
     var dispatcher = context.dispatcher();
     var headers = context.headers();
     var writes = context.writes();
@@ -194,17 +199,25 @@ final class ShardAssembly {
             () -> node.defaultShard().get().parts.keyed,
             sharded,
             repair::stateDamaged);
+    var keyReads = state.store().isOrdered() ? orderedReads(node, site) : reads;
     keyspace =
         new KeyspaceRequests(
             dispatcher,
-            context.admission(),
+            admission(replica, state, keyReads),
             guard,
             keyspaceReads,
             limits,
             maintenance.compactionWaiters(),
             headers,
             keyed);
-    watchStreams = new WatchStreams(env.loop(), state.watches());
+    watchStreams =
+        new WatchStreams(
+            env.loop(),
+            state.watches(),
+            // The replica of an idle shard learns of new revisions only from the sequencer.
+            state.store().isOrdered()
+                ? then -> keyReads.await(Reply.from(_ -> {}, _ -> then.run()), then)
+                : Runnable::run);
     var homes = sharded ? node.leases().homesOf(site.id()) : null;
     leases = new ShardLeases(context, life, guard, limits, quota, homes);
     if (sharded) {
@@ -238,6 +251,27 @@ final class ShardAssembly {
     events.membersChanged();
   }
 
+  private static boolean isOrdered(NodeContext node, ShardSite site) {
+    var sequencer =
+        site.isDefault()
+            ? null
+            : node.defaultShard().get().stateMachine().shardMap().sequencerOf(site.keyspace());
+    return sequencer != null && sequencer.id() != site.id();
+  }
+
+  /// Builds the path of linearizable reads of keys that the keyspace's sequencer confirms.
+  private LinearizableReads orderedReads(NodeContext node, ShardSite site) {
+    var horizon = new ShardHorizon(context, node.order(), site.keyspace());
+    var reads = new LinearizableReads(context.config(), context.env(), horizon);
+    components.add(List.of(reads, horizon));
+    return reads;
+  }
+
+  private ReadAdmission admission(
+      Replica replica, ShardStateMachine state, LinearizableReads reads) {
+    return new ReadAdmission(replica, reads, readiness::isWitness, state.tables().split()::serves);
+  }
+
   private NodeLinks links(NodeContext node, ShardSite site) {
     var late = node.late();
     return new NodeLinks(
@@ -253,14 +287,18 @@ final class ShardAssembly {
       NodeContext node,
       Env env,
       NodeConfig config,
-      long group,
+      ShardSite site,
       ShardStateMachine state,
       Replica replica,
       MemberChanges changes,
       long life) {
 
     long self = node.identity().member();
-    var proposals = new LeaderProposals(config, replica, changes::propose, changes.fence());
+    long group = site.id();
+    var revisions = node.order().source(site.keyspace(), group);
+    var proposals =
+        new LeaderProposals(
+            config, replica, changes::propose, changes.fence(), state.store(), revisions);
     var first = new RequestId(self, life, life);
     var writes =
         new PendingWrites(
@@ -272,7 +310,7 @@ final class ShardAssembly {
             node.transport(),
             state,
             node.disk()::refusal);
-    var reads = new LinearizableReads(config, env, replica);
+    var reads = new LinearizableReads(config, env, replica::readIndex);
     return new ShardContext(
         env,
         config,
@@ -286,7 +324,7 @@ final class ShardAssembly {
             node.identity().cluster(), self, state.store(), () -> events.leadership().term()),
         writes,
         reads,
-        new ReadAdmission(replica, reads, readiness::isWitness, state.tables().split()::serves),
+        admission(replica, state, reads),
         readiness::isWitness);
   }
 

@@ -2,7 +2,7 @@ package io.concordkv.mvcc;
 
 import io.concordkv.base.Check;
 
-/// Allocates revisions. The mutation being applied takes the next one, so revisions are dense, as
+/// The newest revision of a store. A mutation without a revision of its own takes the next one, as
 /// in etcd.
 public final class RevisionAuthority {
   /// The newest revision; at least 1.
@@ -22,6 +22,11 @@ public final class RevisionAuthority {
   public void skipTo(long revision) {
     Check.that(revision >= last, "revisions only grow");
     last = revision;
+  }
+
+  /// Leaves out the revisions up to `revision`, unless it has passed them.
+  public void raiseTo(long revision) {
+    last = Math.max(last, revision);
   }
 
   public long next() {

@@ -48,8 +48,8 @@ public class ShardTransactions {
   private final OutcomeRetention retention;
   private final List<TransactionOutput> outputs = new ArrayList<>();
 
-  /// The proposed `resolve` entries. The value tells whether the coordinator waits for a
-  /// confirmation.
+  /// The proposed `resolve` entries, without their revisions. The value tells whether the
+  /// coordinator waits for a confirmation.
   private final LinkedHashMap<Resolve, Boolean> resolving = new LinkedHashMap<>();
 
   /// The last `resolving` entries, which are not proposed yet. They come before any other entry.
@@ -81,7 +81,7 @@ public class ShardTransactions {
             held,
             (rank, part) -> queue.isCommitting(rank, part, this::isResolving),
             outputs::add);
-    coordinator = new TransactionCoordinator(shard, term, queue, this::put);
+    coordinator = new TransactionCoordinator(shard, term, state, queue, this::put);
     excludedChanges = state.excludedChanges();
     recovery = new IntentRecovery(state);
     retention = new OutcomeRetention(state);
@@ -212,12 +212,12 @@ public class ShardTransactions {
       case StatusQuery(_, var participant) -> {
         if (isReady() && id.term() <= term && !coordinator.isRunning(id)) {
           boolean committed = state.participants(id) != null;
-          outputs.add(new Send(participant, new StatusReply(id, committed)));
+          outputs.add(new Send(participant, new StatusReply(id, committed, state.revision(id))));
         }
       }
-      case StatusReply(_, var committed) -> {
+      case StatusReply(_, var committed, var revision) -> {
         if (state.hasIntent(id)) {
-          proposeResolve(new Resolve(id, committed), false);
+          proposeResolve(new Resolve(id, committed, revision), false);
         }
       }
     }
@@ -239,8 +239,9 @@ public class ShardTransactions {
 
   /// @param confirm whether the coordinator waits for a confirmation
   private void proposeResolve(Resolve resolve, boolean confirm) {
-    boolean wanted = confirm || Boolean.TRUE.equals(resolving.get(resolve));
-    if (resolving.put(resolve, wanted) == null) {
+    var outcome = new Resolve(resolve.transaction(), resolve.committed());
+    boolean wanted = confirm || Boolean.TRUE.equals(resolving.get(outcome));
+    if (resolving.put(outcome, wanted) == null) {
       postponed.add(resolve);
       if (isUrgent()) {
         proposePostponed();
@@ -298,7 +299,9 @@ public class ShardTransactions {
   /// Proposes the outcomes that wait for another entry.
   public final void proposePostponed() {
     for (var resolve : postponed) {
-      var entry = new TransactionEntry.Resolve(resolve.transaction(), resolve.committed());
+      var entry =
+          new TransactionEntry.Resolve(
+              resolve.transaction(), resolve.committed(), resolve.revision());
       outputs.add(new Propose(entry));
     }
     postponed.clear();
@@ -329,7 +332,7 @@ public class ShardTransactions {
           queue.applied(decide.transaction(), result, nowNanos);
         }
       }
-      case TransactionEntry.Resolve(var id, var committed) -> {
+      case TransactionEntry.Resolve(var id, var committed, _) -> {
         var confirm = resolving.remove(new Resolve(id, committed));
         if (Boolean.TRUE.equals(confirm) && result instanceof StepResult.Done) {
           outputs.add(new Send(id.shard(), new Resolved(id, shard)));

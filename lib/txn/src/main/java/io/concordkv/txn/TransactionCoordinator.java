@@ -52,6 +52,7 @@ final class TransactionCoordinator {
 
   private final long shard;
   private final long term;
+  private final TransactionState state;
   private final LockQueue locks;
   private final Consumer<TransactionOutput> out;
   private final LinkedHashMap<TransactionId, Running> running = new LinkedHashMap<>();
@@ -112,7 +113,13 @@ final class TransactionCoordinator {
   }
 
   /// @param locks the queue of this shard, in which a decision waits like a preparation
-  TransactionCoordinator(long shard, long term, LockQueue locks, Consumer<TransactionOutput> out) {
+  TransactionCoordinator(
+      long shard,
+      long term,
+      TransactionState state,
+      LockQueue locks,
+      Consumer<TransactionOutput> out) {
+    this.state = state;
     this.shard = shard;
     this.term = term;
     this.locks = locks;
@@ -323,8 +330,9 @@ final class TransactionCoordinator {
     if (transaction != null) {
       long pause = RESOLVE_BACKOFF.pause(transaction.sent++).toNanos();
       transaction.nextNanos = nowNanos + pause + 2 * roundTripNanos;
+      var outcome = new TransactionMessage.Resolve(id, true, state.revision(id));
       for (long participant : transaction.participants) {
-        out.accept(new Send(participant, new TransactionMessage.Resolve(id, true)));
+        out.accept(new Send(participant, outcome));
       }
     }
   }

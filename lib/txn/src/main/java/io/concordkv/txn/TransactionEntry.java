@@ -32,7 +32,10 @@ public sealed interface TransactionEntry {
   }
 
   /// Deletes an intent, and applies its writes if the transaction has committed.
-  record Resolve(TransactionId transaction, boolean committed) implements OfTransaction {}
+  ///
+  /// @param revision see [TransactionState#revision]
+  record Resolve(TransactionId transaction, boolean committed, long revision)
+      implements OfTransaction {}
 
   /// Deletes the records of transactions that all participants have resolved, and the idempotency
   /// keys of entries up to the index `keysUpTo`.

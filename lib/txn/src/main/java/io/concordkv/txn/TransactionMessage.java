@@ -18,7 +18,14 @@ public sealed interface TransactionMessage {
       implements TransactionMessage {}
 
   /// Tells a participant the outcome.
-  record Resolve(TransactionId transaction, boolean committed) implements TransactionMessage {}
+  ///
+  /// @param revision see [TransactionState#revision]
+  record Resolve(TransactionId transaction, boolean committed, long revision)
+      implements TransactionMessage {
+    public Resolve(TransactionId transaction, boolean committed) {
+      this(transaction, committed, 0);
+    }
+  }
 
   /// The participant has applied its part of a committed transaction.
   record Resolved(TransactionId transaction, long shard) implements TransactionMessage {}
@@ -27,5 +34,12 @@ public sealed interface TransactionMessage {
   record StatusQuery(TransactionId transaction, long shard) implements TransactionMessage {}
 
   /// The response to [StatusQuery]. It is final.
-  record StatusReply(TransactionId transaction, boolean committed) implements TransactionMessage {}
+  ///
+  /// @param revision see [TransactionState#revision]
+  record StatusReply(TransactionId transaction, boolean committed, long revision)
+      implements TransactionMessage {
+    public StatusReply(TransactionId transaction, boolean committed) {
+      this(transaction, committed, 0);
+    }
+  }
 }

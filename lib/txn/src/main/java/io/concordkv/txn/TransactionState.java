@@ -36,6 +36,10 @@ public interface TransactionState {
   /// The other shards of a committed transaction; null without a record of it.
   @Nullable List<Long> participants(TransactionId transaction);
 
+  /// The revision of all writes of a committed transaction with a record. It is 0 if each shard
+  /// takes its own next revision.
+  long revision(TransactionId transaction);
+
   /// Whether the shard has stored idempotency keys.
   boolean hasOutcomes();
 }

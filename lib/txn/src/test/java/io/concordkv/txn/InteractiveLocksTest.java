@@ -195,7 +195,7 @@ final class InteractiveLocksTest {
     assertThat(shard.proposed)
         .hasSize(2)
         .first()
-        .isEqualTo(new TransactionEntry.Resolve(last, true));
+        .isEqualTo(new TransactionEntry.Resolve(last, true, 0));
   }
 
   @Test

@@ -110,6 +110,11 @@ final class LeaderUpkeepTest implements TransactionState {
   }
 
   @Override
+  public long revision(TransactionId transaction) {
+    return 0;
+  }
+
+  @Override
   public boolean hasOutcomes() {
     return hasOutcomes;
   }

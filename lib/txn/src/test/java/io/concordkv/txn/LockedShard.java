@@ -108,7 +108,7 @@ final class LockedShard implements TransactionState {
       if (entry instanceof TransactionEntry.Prepare(var transaction, var rank, var part)) {
         intents.put(transaction, part);
         ranks.put(transaction, rank);
-      } else if (entry instanceof TransactionEntry.Resolve(var transaction, _)) {
+      } else if (entry instanceof TransactionEntry.Resolve(var transaction, _, _)) {
         intents.remove(transaction);
       }
       transactions.applied(entry, new StepResult.Done(1), nanos);
@@ -200,6 +200,11 @@ final class LockedShard implements TransactionState {
   @Override
   public @Nullable List<Long> participants(TransactionId transaction) {
     return null;
+  }
+
+  @Override
+  public long revision(TransactionId transaction) {
+    return 0;
   }
 
   @Override

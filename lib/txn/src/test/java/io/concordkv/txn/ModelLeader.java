@@ -125,7 +125,7 @@ final class ModelLeader implements TransactionState {
 
   private StepResult applyStep(ModelEntry entry) {
     return switch (entry.step) {
-      case TransactionEntry.Resolve(var id, var committed) -> {
+      case TransactionEntry.Resolve(var id, var committed, _) -> {
         var part = intents.remove(id);
         yield write(part != null && committed ? writes(part) : List.of());
       }
@@ -282,6 +282,11 @@ final class ModelLeader implements TransactionState {
   }
 
   @Override
+  public long revision(TransactionId transaction) {
+    return 0;
+  }
+
+  @Override
   public boolean hasOutcomes() {
     return !outcomes.isEmpty();
   }
@@ -354,7 +359,7 @@ final class ModelLeader implements TransactionState {
       return;
     }
     if (run.breaks(BrokenRule.UNLOGGED_CONFIRMATION)
-        && message instanceof TransactionMessage.Resolve(var id, var committed)
+        && message instanceof TransactionMessage.Resolve(var id, var committed, _)
         && committed
         && !intents.containsKey(id)) {
       deliver(id.shard(), new TransactionMessage.Resolved(id, shard.id()));

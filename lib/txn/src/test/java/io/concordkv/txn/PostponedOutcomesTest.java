@@ -20,7 +20,7 @@ final class PostponedOutcomesTest {
   }
 
   private TransactionEntry outcome() {
-    return new TransactionEntry.Resolve(first, true);
+    return new TransactionEntry.Resolve(first, true, 0);
   }
 
   @Test

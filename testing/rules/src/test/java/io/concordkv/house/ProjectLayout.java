@@ -196,6 +196,7 @@ record ProjectLayout(String root) {
           "node.api",
           "node.admission",
           "node.requests",
+          "node.order",
           "node.leases",
           "node.access",
           "node.members",

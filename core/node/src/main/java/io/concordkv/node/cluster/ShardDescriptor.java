@@ -16,7 +16,6 @@ import java.util.function.LongPredicate;
 /// @param startTerm in a primary or a standby: its [#cursorId]
 /// @param founders the nodes that start the Raft group, before it has a leader
 /// @param placement the nodes that should have a replica
-/// @param reserved whether the shard does not exist yet: a split is in progress
 public record ShardDescriptor(
     long id,
     int keyspace,
@@ -29,7 +28,21 @@ public record ShardDescriptor(
     long startTerm,
     List<Long> founders,
     List<Long> placement,
-    boolean reserved) {
+    Purpose purpose) {
+  /// The use of the Raft group. The order is that of the stored numbers.
+  public enum Purpose {
+    /// It has keys.
+    KEYS,
+    /// It will have keys: a split or a copy is in progress.
+    RESERVED,
+    /// It has no keys. Its leader allocates the revisions of all shards of the keyspace.
+    SEQUENCER;
+
+    public static Purpose reservedIf(boolean reserved) {
+      return reserved ? RESERVED : KEYS;
+    }
+  }
+
   public ShardDescriptor {
     founders = List.copyOf(founders);
     placement = List.copyOf(placement);
@@ -43,7 +56,34 @@ public record ShardDescriptor(
   /// A shard of a new keyspace.
   public static ShardDescriptor part(
       long id, int keyspace, Bytes from, Bytes to, List<Long> founders) {
-    return new ShardDescriptor(id, keyspace, from, to, 0, id, 0, 0, 0, founders, founders, false);
+    return new ShardDescriptor(
+        id, keyspace, from, to, 0, id, 0, 0, 0, founders, founders, Purpose.KEYS);
+  }
+
+  /// The group of a keyspace's sequencer.
+  public static ShardDescriptor sequencer(long id, int keyspace, List<Long> founders) {
+    return new ShardDescriptor(
+        id,
+        keyspace,
+        Bytes.EMPTY,
+        Bytes.EMPTY,
+        0,
+        id,
+        0,
+        0,
+        0,
+        founders,
+        founders,
+        Purpose.SEQUENCER);
+  }
+
+  /// Whether the shard does not exist yet.
+  public boolean reserved() {
+    return purpose == Purpose.RESERVED;
+  }
+
+  public boolean isSequencer() {
+    return purpose == Purpose.SEQUENCER;
   }
 
   /// The number of its keyspace in the cursors of watches. A standby has that of its primary.
@@ -72,7 +112,7 @@ public record ShardDescriptor(
         startTerm,
         founders,
         placement,
-        reserved);
+        purpose);
   }
 
   /// The number of replicas that each shard had at the creation of the keyspace.

@@ -132,7 +132,7 @@ public final class ShardMap {
     return Collections.unmodifiableCollection(index.reserved.values());
   }
 
-  /// All shards, in order of id.
+  /// All shards and the groups of all sequencers, in order of id.
   public Collection<ShardDescriptor> shards() {
     return Collections.unmodifiableCollection(index.shards.values());
   }
@@ -145,6 +145,18 @@ public final class ShardMap {
   /// The shards of a keyspace, in order of id. An etcd keyspace has one.
   public List<ShardDescriptor> shardsOf(int keyspace) {
     return index.byKeyspace.getOrDefault(keyspace, List.of());
+  }
+
+  /// The group of a keyspace's sequencer, or null if each of its shards has revisions of its own.
+  public @Nullable ShardDescriptor sequencerOf(int keyspace) {
+    var id = index.sequencers.get(keyspace);
+    return id == null ? null : index.shards.get(id);
+  }
+
+  /// The shards of a keyspace, and the group of its sequencer if it has one.
+  public List<ShardDescriptor> groupsOf(int keyspace) {
+    return Stream.concat(shardsOf(keyspace).stream(), Stream.ofNullable(sequencerOf(keyspace)))
+        .toList();
   }
 
   /// Whether the shard existed once and exists no more. False for shards that this copy is too old
@@ -250,6 +262,13 @@ public final class ShardMap {
     return new ShardMapUpdate(version(), rows);
   }
 
+  /// Gives the sharded keyspace that `creation` creates a sequencer on `founders`.
+  public ShardMapUpdate withSequencer(ShardMapUpdate creation, List<Long> founders) {
+    var group =
+        ShardDescriptor.sequencer(with(creation).nextShard(), head.nextKeyspace(), founders);
+    return creation.and(List.of(ShardMapFormat.row(group)));
+  }
+
   /// Makes the keyspace that `creation` creates a ranked one.
   public static ShardMapUpdate ranked(ShardMapUpdate creation) {
     var rows =
@@ -328,7 +347,7 @@ public final class ShardMap {
     rows.add(new Row(ShardMapFormat.keyspaceKey(keyspace.id()), Bytes.EMPTY));
     rows.addAll(sites().change(keyspace.id(), SitePolicy.NONE));
     declarations().of(keyspace.id()).forEach(each -> rows.add(each.deletion()));
-    Stream.concat(shardsOf(keyspace.id()).stream(), reserved().stream())
+    Stream.concat(groupsOf(keyspace.id()).stream(), reserved().stream())
         .filter(shard -> shard.keyspace() == keyspace.id())
         .forEach(shard -> rows.add(new Row(ShardMapFormat.shardKey(shard.id()), Bytes.EMPTY)));
     return new ShardMapUpdate(version(), rows);

@@ -10,6 +10,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 
 /// Encodes and decodes the rows of the shard map. The format is docs/formats/shard-map.md.
 final class ShardMapFormat {
@@ -46,6 +47,13 @@ final class ShardMapFormat {
 
   /// Marks a forced drain, as stored by format 3. No user can set a label without a name.
   private static final NodeDescriptor.Label FORCED = new NodeDescriptor.Label("", "forced");
+
+  /// The stored number of a purpose is its index.
+  private static final List<ShardDescriptor.Purpose> PURPOSES =
+      List.of(
+          ShardDescriptor.Purpose.KEYS,
+          ShardDescriptor.Purpose.RESERVED,
+          ShardDescriptor.Purpose.SEQUENCER);
 
   private ShardMapFormat() {}
 
@@ -324,7 +332,7 @@ final class ShardMapFormat {
             .varint(shard.startTerm())
             .list(shard.founders(), ByteWriter::u64)
             .list(shard.placement(), ByteWriter::u64)
-            .flag(shard.reserved());
+            .u8(PURPOSES.indexOf(shard.purpose()));
     return new Row(shardKey(shard.id()), out.finish());
   }
 
@@ -343,9 +351,16 @@ final class ShardMapFormat {
             in.varint(),
             in.list(ByteReader::u64),
             in.list(ByteReader::u64),
-            in.flag());
+            purpose(in.u8()));
     in.end();
     return shard;
+  }
+
+  private static ShardDescriptor.Purpose purpose(int number) {
+    if (number >= PURPOSES.size()) {
+      throw new CorruptionError("the shard map has a shard with the purpose " + number);
+    }
+    return PURPOSES.get(number);
   }
 
   static Row row(NodeDescriptor node) {

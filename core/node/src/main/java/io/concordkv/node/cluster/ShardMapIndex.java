@@ -18,6 +18,9 @@ final class ShardMapIndex {
   /// The reserved shards, which no other table has.
   final TreeMap<Long, ShardDescriptor> reserved = new TreeMap<>();
 
+  /// The ids of the sequencers' groups, by keyspace. `shards` has them, and `byKeyspace` does not.
+  final TreeMap<Integer, Long> sequencers = new TreeMap<>();
+
   final SiteRows sites = new SiteRows();
   final TreeMap<Long, NodeDescriptor> nodes;
   final TreeMap<String, KeyspaceDescriptor> byName;
@@ -61,6 +64,7 @@ final class ShardMapIndex {
     keyspaces = new TreeMap<>(other.keyspaces);
     shards = new TreeMap<>(other.shards);
     reserved.putAll(other.reserved);
+    sequencers.putAll(other.sequencers);
     sites.addAll(other.sites);
     nodes = new TreeMap<>(other.nodes);
     byName = new TreeMap<>(other.byName);
@@ -130,6 +134,10 @@ final class ShardMapIndex {
       }
       reserved.remove(shard.id());
       var old = shards.put(shard.id(), shard);
+      if (shard.isSequencer()) {
+        sequencers.put(shard.keyspace(), shard.id());
+        continue;
+      }
       if (old != null && old.keyspace() != shard.keyspace()) {
         touched.computeIfAbsent(old.keyspace(), this::shardsOf).remove(old.id());
       }
@@ -144,6 +152,7 @@ final class ShardMapIndex {
       reserved.remove(id);
       var old = shards.remove(id);
       if (old != null) {
+        sequencers.remove(old.keyspace(), id);
         touched.computeIfAbsent(old.keyspace(), this::shardsOf).remove(id);
       }
     }

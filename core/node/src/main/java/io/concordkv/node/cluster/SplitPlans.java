@@ -57,6 +57,7 @@ public final class SplitPlans {
     require(
         keyspace.partitioning().hash(),
         "its keyspace is not sharded. Create one with --shards, and copy the keys");
+    require(map.sequencerOf(keyspace.id()) == null, "its keyspace has a sequencer");
     require(!keyspace.closing(), "its keyspace is being dropped");
     require(!keyspace.isHidden(), "its keyspace is still being restored or copied");
     require(parent.buckets() > 1, "it has only one bucket. Use more different tags or paths");
@@ -111,7 +112,7 @@ public final class SplitPlans {
                 parent.startTerm(),
                 nodes,
                 nodes,
-                reserved))
+                ShardDescriptor.Purpose.reservedIf(reserved)))
         .map(ShardMapFormat::row)
         .toList();
   }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// @param authRevision revision of the users and roles at which the identity was proved, or 0 if
 ///   there is no user
 /// @param proposedAtMillis wall clock of the proposer; it decides about no key and no user
-/// @param mainRevision the revision to use, or 0 for the next one at the time of application
+/// @param mainRevision the revision from the keyspace's sequencer, or 0 for the next one at the
+///   time of application
 /// @param authorityTerm reserved, always 0
 /// @param resolvedRevision reserved, always 0
 /// @param needs the positions of other shards on which a step of a transaction depends, or null if

@@ -91,7 +91,9 @@ public enum CommandKind {
   /// [#RESULT_DECIDE].
   RESENT_DECIDE(88, ClusterFeature.RESENT_OUTCOMES),
   /// A change of keys, with a [WriteKey] that has a [BindingHolder].
-  HELD_BINDING(89, ClusterFeature.RESENT_OUTCOMES);
+  HELD_BINDING(89, ClusterFeature.RESENT_OUTCOMES),
+  /// Only a keyspace with a sequencer has it, and only tests can create one.
+  RAISE_CEILING(90, ClusterFeature.NEWEST);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -163,6 +165,10 @@ public enum CommandKind {
     return name().endsWith("_SHARD_MAP");
   }
 
+  boolean isChange() {
+    return this == CHANGE || this == KEYED_CHANGE || this == HELD_BINDING;
+  }
+
   boolean isTransactionStep() {
     return (number >= PREPARE.number && number <= FORGET.number)
         || (number >= ADDING_PREPARE.number && number <= KEYED_DECIDE.number)
@@ -186,6 +192,7 @@ public enum CommandKind {
           new Command.Reclaim(new ReclaimPlan(in.list(ByteReader::u64), in.list(ByteReader::u64)));
       case PURGE -> new Command.Purge(purgeStep(in));
       case BACKUP_SCHEDULE, EXTENDED_SCHEDULE -> ScheduleChange.read(in);
+      case RAISE_CEILING -> new RaiseCeiling(in.varint());
       case HISTORY -> HistoryChange.read(in);
       case FORGET_RESULTS -> ForgetResults.read(in);
       case ARCHIVE_RESULTS -> ArchiveResults.read(in);

@@ -192,6 +192,24 @@ public final class EnvelopeCodec {
     return kind != null && kind.isAboutMembers();
   }
 
+  /// Whether it is a [Command.Change], without decoding the rest.
+  public static boolean isChange(Bytes encoded) {
+    var kind = CommandKind.of(atKind(encoded).u8());
+    return kind != null && kind.isChange();
+  }
+
+  /// Returns a copy with another [CommandEnvelope#mainRevision], without decoding the command.
+  public static Bytes withRevision(Bytes encoded, long revision) {
+    var in = atKind(encoded);
+    var _ = in.raw(1 + 3 * Long.BYTES);
+    var _ = in.bytes();
+    var _ = in.varint();
+    var _ = in.u64();
+    var out = new ByteWriter(encoded.length() + 10).raw(encoded.slice(0, in.position()));
+    var _ = in.varint();
+    return out.varint(revision).raw(in.rest()).finish();
+  }
+
   /// The change of the shard map in a command; null for other commands, which are not decoded.
   public static @Nullable ShardMapUpdate shardMapUpdate(Bytes encoded) {
     var kind = CommandKind.of(atKind(encoded).u8());

@@ -197,7 +197,7 @@ public final class ClusterPlacement {
 
   /// The fewest copies that a shard of a keyspace has once its replicas have moved. On the loop.
   public ShardCopies plannedCopies(ShardMap map, KeyspaceDescriptor keyspace) {
-    return map.shardsOf(keyspace.id()).stream()
+    return map.groupsOf(keyspace.id()).stream()
         .map(shard -> copies(keyspace, placed(shard)))
         .reduce(ShardCopies::fewer)
         .orElse(ShardCopies.UNKNOWN);
@@ -213,7 +213,7 @@ public final class ClusterPlacement {
   void countCopies(ShardMap map) {
     var found = new TreeMap<String, ShardCopies>();
     for (var keyspace : map.keyspaces()) {
-      map.shardsOf(keyspace.id()).stream()
+      map.groupsOf(keyspace.id()).stream()
           .map(shard -> copies(keyspace, shard))
           .filter(copies -> copies.tooFew() && !keyspace.closing())
           .forEach(copies -> found.merge(keyspace.name(), copies, ShardCopies::fewer));
@@ -259,7 +259,7 @@ public final class ClusterPlacement {
     var names = new ArrayList<String>();
     for (var keyspace : map.keyspaces()) {
       boolean loses =
-          map.shardsOf(keyspace.id()).stream()
+          map.groupsOf(keyspace.id()).stream()
               .anyMatch(shard ->
                   after.withoutSuccessor(keyspace, shard)
                       > before.withoutSuccessor(keyspace, shard));

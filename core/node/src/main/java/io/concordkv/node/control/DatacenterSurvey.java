@@ -128,7 +128,7 @@ public final class DatacenterSurvey implements NodeComponent {
     if (map.sites().withData().size() < 2) {
       return List.of();
     }
-    return map.shardsOf(keyspace.id()).stream()
+    return map.groupsOf(keyspace.id()).stream()
         .flatMap(shard -> map.sites().critical(plannedVoters(map, shard), this::isWitness).stream())
         .filter(name -> !name.isEmpty())
         .distinct()

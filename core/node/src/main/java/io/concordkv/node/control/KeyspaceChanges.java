@@ -90,6 +90,24 @@ public final class KeyspaceChanges {
         reply);
   }
 
+  /// Creates a sharded keyspace with one order of revisions. Only tests may call it: no format
+  /// version has its rows, and it cannot be split or copied.
+  public void createOrdered(
+      String name,
+      KeyspaceSettings settings,
+      Partitioning partitioning,
+      int shards,
+      Reply<ShardMap> reply) {
+    create(
+        settings,
+        map -> {
+          var nodes = founders(map, settings.replicas(), shards + 1);
+          var creation = map.create(name, settings, newest(partitioning), nodes.subList(0, shards));
+          return map.withSequencer(creation, nodes.getLast());
+        },
+        reply);
+  }
+
   /// Creates a keyspace together with its first declaration.
   ///
   /// @param shards the number of shards, which the tags of the keys select, or 0 for an etcd
@@ -206,9 +224,9 @@ public final class KeyspaceChanges {
     return new PlacementRules(map, nodes, _ -> List.of(), survey.capacity()::maxReplicas);
   }
 
-  /// The shards of a keyspace beside the default one, whose shard all members have.
+  /// The Raft groups of a keyspace beside the default one, whose shard all members have.
   private static List<ShardDescriptor> shards(ShardMap map, KeyspaceDescriptor keyspace) {
-    var shards = map.shardsOf(keyspace.id());
+    var shards = map.groupsOf(keyspace.id());
     if (shards.isEmpty() || shards.getFirst().id() == ShardMap.DEFAULT_SHARD) {
       throw new ConcordException(ErrorCode.DEFAULT_KEYSPACE);
     }

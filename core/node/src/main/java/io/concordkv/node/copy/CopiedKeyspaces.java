@@ -180,7 +180,7 @@ final class CopiedKeyspaces {
               cursorId,
               nodes,
               nodes,
-              !keyspace.isHidden()));
+              ShardDescriptor.Purpose.reservedIf(!keyspace.isHidden())));
     }
     draft.put(keyspace);
     draft.put(created);
@@ -235,7 +235,7 @@ final class CopiedKeyspaces {
         shard.startTerm(),
         shard.founders(),
         shard.placement(),
-        reserved);
+        ShardDescriptor.Purpose.reservedIf(reserved));
   }
 
   /// The rows that connect an adopted catalog with its local shards.

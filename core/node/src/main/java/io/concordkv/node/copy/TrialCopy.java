@@ -1,6 +1,5 @@
 package io.concordkv.node.copy;
 
-import io.concordkv.base.Bytes;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.PortableKeyspace;
@@ -38,10 +37,7 @@ record TrialCopy(CopyContext context) {
     var nodes = context.keyspaces().founders(map, 0, 1).getFirst();
     long id = map.nextShard();
     draft.put(keyspace);
-    draft.put(
-        List.of(
-            new ShardDescriptor(
-                id, keyspace.id(), Bytes.EMPTY, Bytes.EMPTY, 0, id, 0, 0, 0, nodes, nodes, false)));
+    draft.put(List.of(ShardDescriptor.whole(id, keyspace.id(), nodes)));
   }
 
   static boolean isDefault(DestinationShard shard) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// The locks of all intents of a shard. They exclude these operations of others:
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// | shared | compared keys | writes |
 /// | shared | leases of puts | the end of the lease |
 /// | exclusive | written keys | writes, and linearizable reads |
+///
+/// In an ordered shard, a writing intent also excludes compactions from its revision on, and reads
+/// of its keys at such revisions.
 final class IntentLocks {
   /// All locks count.
   static final Predicate<TransactionId> NONE = _ -> false;
@@ -29,7 +33,11 @@ final class IntentLocks {
   private final TreeMap<Long, List<TransactionId>> leases = new TreeMap<>();
   private final LongFunction<List<Bytes>> leaseKeys;
 
-  private record Lock(TransactionId holder, boolean exclusive) {}
+  /// The intents that can write late, by their revisions.
+  private final TreeMap<Long, TransactionId> lateWriters = new TreeMap<>();
+
+  /// @param revision that of the intent
+  private record Lock(TransactionId holder, boolean exclusive, long revision) {}
 
   /// @param leaseKeys returns the keys of a lease; none if it does not exist
   IntentLocks(LongFunction<List<Bytes>> leaseKeys) {
@@ -38,11 +46,14 @@ final class IntentLocks {
 
   void add(Intent intent) {
     var holder = intent.transaction();
+    if (intent.writesLate()) {
+      lateWriters.put(intent.revision(), holder);
+    }
     for (var compare : intent.part().compares()) {
-      keys.add(compare.span(), new Lock(holder, false));
+      keys.add(compare.span(), new Lock(holder, false, intent.revision()));
     }
     for (var write : intent.part().success()) {
-      keys.add(written(write), new Lock(holder, true));
+      keys.add(written(write), new Lock(holder, true, intent.revision()));
       if (write instanceof Operation.Put put && put.lease() != 0) {
         leases.computeIfAbsent(put.lease(), _ -> new ArrayList<>(1)).add(holder);
       }
@@ -51,11 +62,12 @@ final class IntentLocks {
 
   void remove(Intent intent) {
     var holder = intent.transaction();
+    lateWriters.remove(intent.revision());
     for (var compare : intent.part().compares()) {
-      keys.remove(compare.span(), new Lock(holder, false));
+      keys.remove(compare.span(), new Lock(holder, false, intent.revision()));
     }
     for (var write : intent.part().success()) {
-      keys.remove(written(write), new Lock(holder, true));
+      keys.remove(written(write), new Lock(holder, true, intent.revision()));
       if (write instanceof Operation.Put put && put.lease() != 0) {
         var holders = leases.get(put.lease());
         if (holders != null && holders.remove(holder) && holders.isEmpty()) {
@@ -84,7 +96,9 @@ final class IntentLocks {
       case Operation.DeleteRange delete -> holder(ignored, delete.span(), true);
       case Operation.GuardedCommit commit -> holder(ignored, commit);
       case Mutation.RevokeLease(var lease) -> holderOfLease(lease);
-      case Mutation.GrantLease _, Mutation.Compact _ -> null;
+      case Mutation.Compact(var revision) ->
+          revision > beforeLateWrites() ? lateWriters.firstEntry().getValue() : null;
+      case Mutation.GrantLease _ -> null;
     };
   }
 
@@ -118,9 +132,39 @@ final class IntentLocks {
     return null;
   }
 
-  /// A read at an old revision waits for nothing: pending writes get a later one.
+  /// A transaction whose pending writes may belong into the result of `query`, or null.
   @Nullable TransactionId reader(Predicate<TransactionId> ignored, RangeQuery query) {
-    return query.revision() > 0 ? null : holder(ignored, query.span(), false);
+    if (query.revision() <= 0) {
+      return holder(ignored, query.span(), false);
+    } else if (query.revision() <= beforeLateWrites()) {
+      return null;
+    }
+    var lock =
+        keys.first(
+            query.span(),
+            each ->
+                each.exclusive && each.revision <= query.revision() && !ignored.test(each.holder));
+    return lock == null ? null : lock.holder;
+  }
+
+  /// The revision before the oldest intent that can write late, or [Long#MAX_VALUE] without one.
+  long beforeLateWrites() {
+    return lateWriters.isEmpty() ? Long.MAX_VALUE : lateWriters.firstKey() - 1;
+  }
+
+  /// The same for the intents that write keys of `span`.
+  long beforeLateWrites(Span span) {
+    var revisions = LongStream.builder();
+    var _ =
+        keys.first(
+            span,
+            each -> {
+              if (each.exclusive && each.revision > 0) {
+                revisions.add(each.revision - 1);
+              }
+              return false;
+            });
+    return revisions.build().min().orElse(Long.MAX_VALUE);
   }
 
   private @Nullable TransactionId holderOfLease(long lease) {

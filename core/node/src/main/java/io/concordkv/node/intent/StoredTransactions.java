@@ -10,6 +10,7 @@ import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
+import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.store.ChangeOnly;
 import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
@@ -64,6 +65,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A refused or failed decision about a resent commit stores its outcome: otherwise an earlier
 /// attempt could commit after the client has learned of the failure.
+///
+/// In an ordered shard, the envelope of a step has its revision. A transaction writes at the
+/// revision of its decision in all shards, so a participant may write below its own revision.
 ///
 /// [#refusal] tells which other changes the intents exclude.
 ///
@@ -121,10 +125,15 @@ public final class StoredTransactions implements TransactionState {
         var read = TransactionTables.read(view, store::leaseKeys);
         return () -> {
           tables = read;
+          limitResolved();
           released = true;
         };
       }
     };
+  }
+
+  private void limitResolved() {
+    store.limitResolved(tables.locks().beforeLateWrites());
   }
 
   /// Tells the leader that a request waits here for the end of an intent, so that it does not
@@ -259,6 +268,22 @@ public final class StoredTransactions implements TransactionState {
     return tables.hasIntents() ? tables.locks().reader(IntentLocks.NONE, query) : null;
   }
 
+  /// The newest revision at which no key of `span` has a pending write. It is [Long#MAX_VALUE] if
+  /// that holds for all revisions.
+  public long beforeLateWrites(Span span) {
+    return tables.hasIntents() ? tables.locks().beforeLateWrites(span) : Long.MAX_VALUE;
+  }
+
+  /// Whether a step has a revision with which it cannot be applied.
+  public boolean isOutOfOrder(CommandEnvelope envelope) {
+    long revision = envelope.mainRevision();
+    if (envelope.command() instanceof Command.Resolve(var transaction, var committed)) {
+      var intent = tables.intent(transaction);
+      return committed && intent != null && intent.revision() > 0 && revision <= intent.revision();
+    }
+    return revision > 0 && revision <= store.revision();
+  }
+
   /// A transaction whose intent excludes `change`, or null if there is none.
   public @Nullable TransactionId holder(Mutation change) {
     return tables.holder(IntentLocks.NONE, change);
@@ -388,9 +413,18 @@ public final class StoredTransactions implements TransactionState {
   ///
   /// @param index the log index of the step
   public AppliedStep apply(StepPlan plan, long index, LoadedValues loaded, WriteBatch batch) {
+    long revision = plan.envelope().mainRevision();
+    var applied = apply(plan, index, revision, loaded, batch);
+    store.raise(revision, batch);
+    limitResolved();
+    return applied;
+  }
+
+  private AppliedStep apply(
+      StepPlan plan, long index, long revision, LoadedValues loaded, WriteBatch batch) {
     return switch (plan.envelope().command()) {
-      case Command.Prepare prepare -> prepare(prepare, plan.result(), loaded, batch);
-      case Command.Decide decide -> decide(decide, plan.result(), index, loaded, batch);
+      case Command.Prepare prepare -> prepare(prepare, revision, plan.result(), loaded, batch);
+      case Command.Decide decide -> decide(decide, revision, plan.result(), index, loaded, batch);
       case Command.Resolve(var transaction, var committed) -> {
         var intent = tables.intent(transaction);
         if (intent == null) {
@@ -398,7 +432,7 @@ public final class StoredTransactions implements TransactionState {
         }
         tables.remove(intent, batch);
         released = true;
-        yield committed ? write(intent.part(), loaded, batch) : unchanged(done());
+        yield committed ? write(intent.part(), revision, loaded, batch) : unchanged(done());
       }
       case Command.Forget(var transactions, var keysUpTo) -> {
         transactions.forEach(transaction -> tables.removeRecord(transaction, batch));
@@ -410,14 +444,18 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private AppliedStep prepare(
-      Command.Prepare prepare, @Nullable StepResult known, LoadedValues loaded, WriteBatch batch) {
+      Command.Prepare prepare,
+      long revision,
+      @Nullable StepResult known,
+      LoadedValues loaded,
+      WriteBatch batch) {
     var result = known == null ? obstacle(prepare.part(), loaded) : known;
     if (result != null) {
       return unchanged(result);
     }
     var part = store.withSums(prepare.part(), loaded);
-    var row = TransactionKeys.encode(prepare.rank(), part);
-    var intent = new Intent(prepare.transaction(), prepare.rank(), part, row.length());
+    var row = TransactionKeys.encode(prepare.rank(), part, revision);
+    var intent = new Intent(prepare.transaction(), prepare.rank(), part, revision, row.length());
     return unchanged(
             tables.add(intent, row, batch)
                 ? done()
@@ -427,6 +465,7 @@ public final class StoredTransactions implements TransactionState {
 
   private AppliedStep decide(
       Command.Decide decide,
+      long revision,
       @Nullable StepResult known,
       long index,
       LoadedValues loaded,
@@ -442,9 +481,10 @@ public final class StoredTransactions implements TransactionState {
       tables.outcomes.add(key, decide.keptApart(), index, true, sum, batch);
       addClaim(CommitKey.of(key), index, sum, batch);
       if (!decide.participants().isEmpty()) {
-        tables.addRecord(decide.transaction(), decide.participants(), batch);
+        tables.addRecord(
+            decide.transaction(), new DecisionRecord(decide.participants(), revision), batch);
       }
-      return write(part, loaded, batch).as(decide.withPart(part));
+      return write(part, revision, loaded, batch).as(decide.withPart(part));
     }
     boolean failed = result instanceof StepResult.Failed || result instanceof StepResult.Refused;
     // An abort with a chosen key has only looked that key up.
@@ -486,10 +526,12 @@ public final class StoredTransactions implements TransactionState {
     };
   }
 
-  /// Applies the writes of a part in one revision.
-  private AppliedStep write(Operation.GuardedCommit part, LoadedValues loaded, WriteBatch batch) {
+  /// Applies the writes of a part at `revision`, or at the next one if that is 0.
+  private AppliedStep write(
+      Operation.GuardedCommit part, long revision, LoadedValues loaded, WriteBatch batch) {
     var writes = List.of(ChangeOnly.of(writes(part)));
-    var changes = store.apply(writes, loaded, batch);
+    var given = revision == 0 ? List.<Long>of() : List.of(revision);
+    var changes = store.apply(writes, given, loaded, batch, _ -> {});
     return new AppliedStep(done(), changes, writes, null);
   }
 
@@ -565,7 +607,14 @@ public final class StoredTransactions implements TransactionState {
 
   @Override
   public @Nullable List<Long> participants(TransactionId transaction) {
-    return tables.participants(transaction);
+    var record = tables.record(transaction);
+    return record == null ? null : record.participants();
+  }
+
+  @Override
+  public long revision(TransactionId transaction) {
+    var record = tables.record(transaction);
+    return record == null ? 0 : record.revision();
   }
 
   @Override

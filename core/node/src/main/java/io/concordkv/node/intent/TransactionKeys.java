@@ -99,7 +99,7 @@ public final class TransactionKeys {
     } else if (INTENTS.contains(key)) {
       var _ = decodeIntent(key, value);
     } else if (recorded(key) != null) {
-      var _ = decodeParticipants(value);
+      var _ = decodeRecord(value);
     } else if (RECORDS_AND_RESULTS.contains(key)) {
       var _ = WriteResults.memoryBytes(key, value);
     }
@@ -114,7 +114,7 @@ public final class TransactionKeys {
     } else if (WriteResults.ROWS.contains(key)) {
       return WriteResults.memoryBytes(key, value);
     }
-    return RECORDS.contains(key) && !KeptRecords.isKept(decodeParticipants(value))
+    return RECORDS.contains(key) && !KeptRecords.isKept(decodeRecord(value).participants())
         ? TransactionTables.ENTRY_BYTES
         : 0;
   }
@@ -134,19 +134,29 @@ public final class TransactionKeys {
   }
 
   /// The value of an intent.
-  static Bytes encode(TransactionRank rank, Operation.GuardedCommit part) {
+  static Bytes encode(TransactionRank rank, Operation.GuardedCommit part, long revision) {
     var out = new ByteWriter();
     TransactionCodec.writeRank(out, rank);
     TransactionCodec.writePart(out, part);
-    return out.finish();
+    return withRevision(out, revision);
+  }
+
+  /// Only the rows of an ordered shard end with a revision.
+  private static Bytes withRevision(ByteWriter out, long revision) {
+    return (revision == 0 ? out : out.varint(revision)).finish();
+  }
+
+  private static long readLastRevision(ByteReader in) {
+    long revision = in.remaining() == 0 ? 0 : in.varint();
+    in.end();
+    return revision;
   }
 
   static Intent decodeIntent(Bytes key, Bytes value) {
     var in = new ByteReader(value);
     var rank = TransactionCodec.readRank(in);
     var part = TransactionCodec.readPart(in);
-    in.end();
-    return new Intent(transaction(key), rank, part, value.length());
+    return new Intent(transaction(key), rank, part, readLastRevision(in), value.length());
   }
 
   /// The stored intents. Blocks.
@@ -166,15 +176,14 @@ public final class TransactionKeys {
     return out.finish();
   }
 
-  static Bytes encode(List<Long> participants) {
-    return new ByteWriter().list(participants, ByteWriter::u64).finish();
+  static Bytes encode(DecisionRecord record) {
+    var out = new ByteWriter().list(record.participants(), ByteWriter::u64);
+    return withRevision(out, record.revision());
   }
 
-  static List<Long> decodeParticipants(Bytes value) {
+  static DecisionRecord decodeRecord(Bytes value) {
     var in = new ByteReader(value);
-    var participants = in.list(ByteReader::u64);
-    in.end();
-    return participants;
+    return new DecisionRecord(in.list(ByteReader::u64), readLastRevision(in));
   }
 
   /// The transaction of an intent or a record.

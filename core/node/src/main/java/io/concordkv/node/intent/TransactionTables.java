@@ -28,7 +28,7 @@ final class TransactionTables {
           .thenComparingLong(TransactionId::number);
 
   private final TreeMap<TransactionId, Intent> intents = new TreeMap<>(ORDER);
-  private final TreeMap<TransactionId, List<Long>> records = new TreeMap<>(ORDER);
+  private final TreeMap<TransactionId, DecisionRecord> records = new TreeMap<>(ORDER);
 
   /// The ids of the [KeptRecords], which `records` does not have.
   private final TreeSet<TransactionId> kept = new TreeSet<>(ORDER);
@@ -63,7 +63,7 @@ final class TransactionTables {
     if (TransactionKeys.INTENTS.contains(key)) {
       add(TransactionKeys.decodeIntent(key, value));
     } else if (TransactionKeys.RECORDS.contains(key)) {
-      add(TransactionKeys.transaction(key), TransactionKeys.decodeParticipants(value));
+      add(TransactionKeys.transaction(key), TransactionKeys.decodeRecord(value));
     } else {
       outcomes.add(key, value);
     }
@@ -75,11 +75,11 @@ final class TransactionTables {
     locks.add(intent);
   }
 
-  private void add(TransactionId transaction, List<Long> participants) {
-    if (KeptRecords.isKept(participants)) {
+  private void add(TransactionId transaction, DecisionRecord record) {
+    if (KeptRecords.isKept(record.participants())) {
       kept.add(transaction);
     } else {
-      records.put(transaction, participants);
+      records.put(transaction, record);
     }
   }
 
@@ -135,13 +135,13 @@ final class TransactionTables {
     return Collections.unmodifiableSet(records.keySet());
   }
 
-  @Nullable List<Long> participants(TransactionId transaction) {
+  @Nullable DecisionRecord record(TransactionId transaction) {
     return records.get(transaction);
   }
 
-  void addRecord(TransactionId transaction, List<Long> participants, WriteBatch batch) {
-    add(transaction, participants);
-    batch.put(TransactionKeys.record(transaction), TransactionKeys.encode(participants));
+  void addRecord(TransactionId transaction, DecisionRecord record, WriteBatch batch) {
+    add(transaction, record);
+    batch.put(TransactionKeys.record(transaction), TransactionKeys.encode(record));
   }
 
   void removeRecord(TransactionId transaction, WriteBatch batch) {

@@ -27,6 +27,7 @@ final class AutoCompaction {
   private final HistoryRetention retention;
 
   private final RevisionAgeKeeper ages;
+  private final CountedRevisions changes = new CountedRevisions();
   private final long periodNanos;
   private final long intervalNanos;
 
@@ -64,9 +65,12 @@ final class AutoCompaction {
     switch (retention) {
       case HistoryRetention.All _ -> {}
       case HistoryRetention.Revisions(var count, _) -> {
+        if (store.isOrdered()) {
+          changes.sample(store.changes(), store.revision(), count);
+        }
         if (now - checkedAt >= periodNanos) {
           checkedAt = now;
-          compact(store.revision() - count);
+          compact(store.isOrdered() ? changes.expired() : store.revision() - count);
         }
       }
       case HistoryRetention.Period _ -> {

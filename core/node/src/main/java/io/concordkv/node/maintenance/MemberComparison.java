@@ -151,10 +151,10 @@ public final class MemberComparison implements ShardComponent {
     }
     if (!startChecked) {
       startChecked = true;
-      start(store.revision(), now);
+      start(store.comparableRevision(), now);
     } else if (leadership.here() && isDue(rules.interval(), now - comparedAt)) {
       comparedAt = now;
-      start(store.revision(), now);
+      start(store.comparableRevision(), now);
     } else if (leadership.here() && isDue(rules.compactionInterval(), now - compactionSeenAt)) {
       compactionSeenAt = now;
       if (store.compactRevision() > comparedCompaction) {
@@ -191,7 +191,7 @@ public final class MemberComparison implements ShardComponent {
     for (var question : asked.entrySet()) {
       long member = question.getKey();
       long revision = question.getValue();
-      if (revision <= shard.store().revision()) {
+      if (revision <= shard.store().resolvedRevision()) {
         asked.remove(member);
         // Each base of a shadow has other data at the same revisions, so its hashes count apart.
         long base = shard.tables().shadow().epoch() << Integer.SIZE;

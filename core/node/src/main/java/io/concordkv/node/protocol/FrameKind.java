@@ -104,7 +104,12 @@ public enum FrameKind {
   CALL(125),
 
   /// Before authentication starts, asks a member to confirm an applied index, or confirms it.
-  USERS_STORED(126);
+  USERS_STORED(126),
+  /// Asks the sequencer of a keyspace for revisions, and for its table.
+  SEQUENCER_CALL(127),
+  SEQUENCER_RESPONSE(128),
+  /// Asks the leader of a shard to reach a revision, with an empty entry if necessary.
+  ADVANCE(129);
 
   private static final @Nullable FrameKind[] BY_NUMBER = new FrameKind[256];
 

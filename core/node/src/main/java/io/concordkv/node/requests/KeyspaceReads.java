@@ -120,12 +120,46 @@ public final class KeyspaceReads implements ShardComponent {
     reserve(
         store.footprint(query).answerBytes(),
         ReadMeasures.ofRange(env, reply),
-        (held, mostBytes) ->
+        (held, mostBytes) -> {
+          if (serializable && query.revision() <= 0) {
+            readBeforeLateWrites(query, mostBytes, held);
+          } else {
             locked.await(
-                () -> !serializable && transactions.reader(query) != null,
+                () -> waits(serializable) && transactions.reader(query) != null,
                 () -> List.of(query.span()),
                 held,
-                () -> read(query, mostBytes, held)));
+                () -> read(query, mostBytes, held));
+          }
+        });
+  }
+
+  /// Whether a read waits for pending writes. In an ordered shard, they may belong to its revision.
+  private boolean waits(boolean serializable) {
+    return !serializable || store.isOrdered();
+  }
+
+  /// A watch from the revision of the response would miss a pending write below it.
+  private void readBeforeLateWrites(RangeQuery query, long mostBytes, Reply<Result.Ranged> reply) {
+    long revision =
+        store.isOrdered() ? transactions.beforeLateWrites(query.span()) : Long.MAX_VALUE;
+    if (revision == Long.MAX_VALUE) {
+      read(query, mostBytes, reply);
+    } else {
+      env.reached("order/read-before-intent");
+      read(
+          query.at(revision),
+          mostBytes,
+          RequestStep.of(
+              reply,
+              found ->
+                  reply.done(
+                      new Result.Ranged(revision, found.pairs(), found.more(), found.count()))));
+    }
+  }
+
+  /// Whether `revision` may exist, although this replica of an ordered shard does not know it.
+  boolean isAhead(long revision) {
+    return store.isOrdered() && revision > store.readRevision();
   }
 
   /// A new cluster that waits for its peer cluster has no stale data either. Only its probes may
@@ -221,7 +255,7 @@ public final class KeyspaceReads implements ShardComponent {
         reply,
         (held, mostBytes) ->
             locked.await(
-                () -> !serializable && transactions.reader(query.range()) != null,
+                () -> waits(serializable) && transactions.reader(query.range()) != null,
                 () -> List.of(query.span()),
                 held,
                 () -> read(query, mostBytes, held)));
@@ -259,7 +293,7 @@ public final class KeyspaceReads implements ShardComponent {
         ReadMeasures.ofCommit(env, reply),
         (held, mostBytes) ->
             locked.await(
-                () -> !serializable && transactions.holder(commit) != null,
+                () -> waits(serializable) && transactions.holder(commit) != null,
                 () -> ReadSpans.of(commit),
                 held,
                 () -> read(commit, mostBytes, held)));

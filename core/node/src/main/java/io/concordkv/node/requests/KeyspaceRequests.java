@@ -57,7 +57,7 @@ public final class KeyspaceRequests {
         () -> requestAdmission.cost(query),
         caller ->
             readAdmission.admit(
-                serializable,
+                serializable && !reads.isAhead(query.revision()),
                 stalenessNanos(query, caller),
                 caller,
                 () -> readRange(query, serializable, headers.forResult(caller))));
@@ -94,7 +94,10 @@ public final class KeyspaceRequests {
         reply,
         () -> CallCost.ofRead(query.answerBytes()),
         caller ->
-            readAdmission.admit(serializable, caller, () -> page(query, serializable, caller)));
+            readAdmission.admit(
+                serializable && !reads.isAhead(query.revision()),
+                caller,
+                () -> page(query, serializable, caller)));
   }
 
   private void page(BrowseQuery query, boolean serializable, Reply<Answer<BrowsePage>> caller) {
@@ -163,7 +166,9 @@ public final class KeyspaceRequests {
   private void read(
       Operation.GuardedCommit commit, boolean serializable, Reply<Answer<Result>> caller) {
     readAdmission.admit(
-        serializable, caller, () -> commit(commit, serializable, headers.forResult(caller)));
+        serializable && !reads.isAhead(ReadSpans.highestRevision(commit)),
+        caller,
+        () -> commit(commit, serializable, headers.forResult(caller)));
   }
 
   private void commit(Operation.GuardedCommit commit, boolean serializable, Reply<Result> reply) {

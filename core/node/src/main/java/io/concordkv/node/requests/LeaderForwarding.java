@@ -9,6 +9,7 @@ import io.concordkv.node.requests.NodeFrames.ForwardedInTerm;
 import io.concordkv.node.requests.NodeFrames.Refused;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
+import java.util.function.Consumer;
 
 /// Sends commands to a leader on another node, and proposes the commands of other nodes.
 ///
@@ -64,10 +65,14 @@ final class LeaderForwarding {
 
   private void propose(long from, Bytes command, long term) {
     boolean late = term != ANY_TERM && term != proposals.term();
-    var why = late ? ErrorCode.NOT_LEADER : proposals.propose(command);
+    Consumer<ErrorCode> refuse =
+        why -> {
+          long sequence = EnvelopeCodec.request(command).sequence();
+          transport.send(from, NodeFrames.refused(group, new Refused(sequence, why, term)));
+        };
+    var why = late ? ErrorCode.NOT_LEADER : proposals.propose(command, refuse);
     if (why != null) {
-      long sequence = EnvelopeCodec.request(command).sequence();
-      transport.send(from, NodeFrames.refused(group, new Refused(sequence, why, term)));
+      refuse.accept(why);
     }
   }
 }

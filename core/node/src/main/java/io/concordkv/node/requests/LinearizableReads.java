@@ -8,14 +8,15 @@ import io.concordkv.base.metrics.Measure;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
-import io.concordkv.replica.Replica;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Linearizable reads: they see all writes acknowledged before them (ReadIndex, Ongaro 2014,
-/// section 6.4). Without a leader, a read is retried until its timeout.
+/// Linearizable reads: they see all writes acknowledged before them. A [Confirmation] is a
+/// ReadIndex (Ongaro 2014, section 6.4), or a call to the sequencer of an ordered shard. Without a
+/// leader, a read is retried until its timeout.
 ///
 /// Each confirmed read proves that this replica has all writes acknowledged before the read began.
 /// [#awaitWithin] serves later reads from that proof, by the monotonic clock of this node alone.
@@ -26,7 +27,7 @@ public final class LinearizableReads implements ShardComponent {
   private final NodeConfig config;
   private final ObjLongConsumer<Measure> measures;
   private final Clock clock;
-  private final Replica replica;
+  private final Confirmation confirmation;
 
   /// Reads to retry, oldest first.
   private final LinkedHashSet<Waiting> again = new LinkedHashSet<>();
@@ -99,16 +100,18 @@ public final class LinearizableReads implements ShardComponent {
     }
   }
 
-  public LinearizableReads(NodeConfig config, Env env, Replica replica) {
-    this(config, env.clock(), env::measure, replica);
+  /// The way to learn that this replica is current.
+  public interface Confirmation {
+    /// Runs `then` later. Its argument is 0 after a failure. Otherwise this replica has all writes
+    /// that were acknowledged before this call.
+    void request(LongConsumer then);
   }
 
-  private LinearizableReads(
-      NodeConfig config, Clock clock, ObjLongConsumer<Measure> measures, Replica replica) {
+  public LinearizableReads(NodeConfig config, Env env, Confirmation confirmation) {
     this.config = config;
-    this.measures = measures;
-    this.clock = clock;
-    this.replica = replica;
+    measures = env::measure;
+    clock = env.clock();
+    this.confirmation = confirmation;
   }
 
   /// Runs `read` once everything acknowledged before now is applied here, or fails `request`.
@@ -139,7 +142,7 @@ public final class LinearizableReads implements ShardComponent {
     }
     if (ageNanos >= stalenessNanos / 2 && !refreshing) {
       refreshing = true;
-      replica.readIndex(index -> {
+      confirmation.request(index -> {
         refreshing = false;
         if (index != 0) {
           confirm(now);
@@ -161,7 +164,7 @@ public final class LinearizableReads implements ShardComponent {
   }
 
   private void attempt(Waiting waiting) {
-    replica.readIndex(index -> {
+    confirmation.request(index -> {
       if (closed) {
         waiting.end(ErrorCode.STOPPED);
       } else if (index != 0) {
@@ -190,7 +193,7 @@ public final class LinearizableReads implements ShardComponent {
     }
   }
 
-  /// The replica ends the reads that it holds.
+  /// The [Confirmation] ends the reads that it holds.
   @Override
   public void stop() {
     closed = true;

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// 1. A command waits here until a leader is known and connected, and is then sent to it.
 /// 2. A command that a leader refuses was not proposed, so it is sent again later.
-/// 3. An accepted command waits until it is applied here.
+/// 3. An accepted command waits until it is applied here. If an ordered shard rejects its revision,
+///    it is sent again.
 /// 4. A command is lost with its leader if an entry of a later term is applied before it: a leader
 ///    proposes it only in the term for which it was sent ([LeaderForwarding]). It is then sent to
 ///    the next leader.
@@ -99,6 +100,9 @@ public final class PendingWrites implements ShardComponent {
     /// The only term in which the command may be proposed, or [LeaderForwarding#NOT_SENT] while no
     /// leader has it.
     long term = LeaderForwarding.NOT_SENT;
+
+    /// The number of the current attempt.
+    int attempts;
 
     /// Whether its result may be in a snapshot that was installed here.
     boolean skipped;
@@ -177,6 +181,11 @@ public final class PendingWrites implements ShardComponent {
   /// The steps of transactions that this node proposes.
   public TransactionSteps steps() {
     return steps;
+  }
+
+  /// The proposals of this member as the leader.
+  public LeaderProposals proposals() {
+    return proposals;
   }
 
   public int unsent() {
@@ -266,6 +275,7 @@ public final class PendingWrites implements ShardComponent {
   private void send(Waiter waiter) {
     waiter.term = LeaderForwarding.NOT_SENT;
     waiter.skipped = false;
+    int attempt = ++waiter.attempts;
     if (waiter.reply.cancelled()) {
       fail(waiter, ErrorCode.CANCELED);
     } else if (waiter.here && !leadership.here()) {
@@ -273,7 +283,7 @@ public final class PendingWrites implements ShardComponent {
     } else if (leadership.leader() == 0) {
       unsent.add(waiter.sequence);
     } else if (leadership.here()) {
-      var why = proposals.propose(waiter.command);
+      var why = proposals.propose(waiter.command, later -> refusedHere(waiter, attempt, later));
       if (why != null) {
         refused(waiter, why);
       } else {
@@ -314,6 +324,12 @@ public final class PendingWrites implements ShardComponent {
     var waiter = waiters.get(refused.sequence());
     if (waiter != null && waiter.term == refused.term()) {
       refused(waiter, refused.why());
+    }
+  }
+
+  private void refusedHere(Waiter waiter, int attempt, ErrorCode why) {
+    if (waiter.attempts == attempt && waiters.containsKey(waiter.sequence)) {
+      refused(waiter, why);
     }
   }
 
@@ -361,6 +377,12 @@ public final class PendingWrites implements ShardComponent {
       locked.add(request.sequence());
       Objects.requireNonNull(waiters.get(request.sequence())).term = LeaderForwarding.NOT_SENT;
       shard.transactions().hasten();
+      return;
+    }
+    if (outcome instanceof Outcome.Rejected(var code)
+        && code == ErrorCode.NOT_LEADER
+        && awaits(request)) {
+      refused(Objects.requireNonNull(waiters.get(request.sequence())), code);
       return;
     }
     var waiter = isOwn(request) ? remove(request.sequence()) : null;

@@ -5,6 +5,7 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The keys that a guarded commit without writes reads.
 final class ReadSpans {
@@ -45,5 +46,18 @@ final class ReadSpans {
       to = to == null || end == null ? null : end.compareTo(to) > 0 ? end : to;
     }
     return new Span(from, to == null ? ENDLESS : to);
+  }
+
+  /// The highest revision that a range of `operation` names, or 0 if none does.
+  static long highestRevision(Operation operation) {
+    return switch (operation) {
+      case Operation.Range(var query) -> query.revision();
+      case Operation.GuardedCommit(_, var success, var failure) ->
+          Stream.concat(success.stream(), failure.stream())
+              .mapToLong(ReadSpans::highestRevision)
+              .max()
+              .orElse(0);
+      case Operation.Put _, Operation.DeleteRange _ -> 0;
+    };
   }
 }

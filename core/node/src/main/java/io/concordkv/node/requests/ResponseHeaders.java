@@ -30,7 +30,7 @@ public final class ResponseHeaders {
 
   /// The header with the latest revision.
   public Header latest() {
-    return of(store.revision());
+    return of(store.readRevision());
   }
 
   /// Responses with the latest revision.

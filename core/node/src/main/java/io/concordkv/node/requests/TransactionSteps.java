@@ -10,6 +10,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.intent.KeptRecords;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.txn.StepResult;
 import java.util.LinkedHashMap;
@@ -71,13 +72,15 @@ public final class TransactionSteps {
   ///   never runs
   public @Nullable ErrorCode propose(
       Command.TransactionStep step, Principal by, Consumer<StepResult> result) {
-    return propose(step, by, null, result);
+    return propose(step, 0, by, null, result);
   }
 
+  /// @param revision that of a committed transaction in its `resolve` step, or 0
   /// @param needs the positions of other shards for the record of the step, or null if they are
   ///   unknown
   public @Nullable ErrorCode propose(
       Command.TransactionStep step,
+      long revision,
       Principal by,
       @Nullable ShardPositions needs,
       Consumer<StepResult> result) {
@@ -90,18 +93,29 @@ public final class TransactionSteps {
     var command =
         EnvelopeCodec.encode(
             new CommandEnvelope(
-                group, 0, id, by.name(), by.revision(), millis, 0, 0, 0, step, needs, null));
+                group, 0, id, by.name(), by.revision(), millis, revision, 0, 0, step, needs, null));
     if (command.length() > config.maxEntryBytes()) {
       return ErrorCode.REQUEST_TOO_LARGE;
     }
     waiting.put(id.sequence(), result);
-    var refused = proposals.propose(command);
+    var refused =
+        proposals.proposeStep(
+            command, needsRevision(step), _ -> applied(id, new StepResult.Moved()));
     if (refused != null) {
       waiting.remove(id.sequence());
     } else if (intent) {
       lastIntent = id.sequence();
     }
     return refused;
+  }
+
+  /// The other steps end transactions, which must be possible without the sequencer.
+  private static boolean needsRevision(Command.TransactionStep step) {
+    return switch (step) {
+      case Command.Prepare _ -> true;
+      case Command.Decide decide -> !decide.abort() && !KeptRecords.isKept(decide.participants());
+      case Command.Resolve _, Command.Forget _ -> false;
+    };
   }
 
   /// Sets whether steps that store pending writes are rejected. Their transactions then retry.

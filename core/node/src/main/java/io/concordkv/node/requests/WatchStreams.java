@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
 public final class WatchStreams implements ShardComponent {
   private final Scheduler loop;
   private final WatchHub hub;
+  private final Consumer<Runnable> beforeProgress;
   private final Set<Posted> open = new LinkedHashSet<>();
   private boolean closed;
 
-  public WatchStreams(Scheduler loop, WatchHub hub) {
+  /// @param beforeProgress runs its argument when the hub may respond to a request for progress
+  public WatchStreams(Scheduler loop, WatchHub hub, Consumer<Runnable> beforeProgress) {
+    this.beforeProgress = beforeProgress;
     this.loop = loop;
     this.hub = hub;
   }
@@ -129,7 +132,7 @@ public final class WatchStreams implements ShardComponent {
 
     @Override
     public void progress() {
-      post(WatchStream::progress);
+      post(stream -> beforeProgress.accept(stream::progress));
     }
 
     @Override

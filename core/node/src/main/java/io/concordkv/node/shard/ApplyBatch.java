@@ -43,14 +43,23 @@ sealed interface ApplyBatch {
   /// @param refused changes that have no effect
   /// @param maintenance the requests for flush points
   /// @param keyIndexes the log index of each change with an idempotency key
+  /// @param revision the highest revision that the entries bring, or 0 if none raises the shard's
   record Changes(
       End end,
       List<CommandEnvelope> changes,
       List<Refusal> refused,
       List<MembershipEntry> membership,
       List<RequestId> maintenance,
-      Map<WriteKey, Long> keyIndexes)
-      implements ApplyBatch {}
+      Map<WriteKey, Long> keyIndexes,
+      long revision)
+      implements ApplyBatch {
+    /// The revisions that the changes have brought. It is empty unless the shard is ordered.
+    List<Long> givenRevisions() {
+      return revision == 0
+          ? List.of()
+          : changes.stream().map(CommandEnvelope::mainRevision).toList();
+    }
+  }
 
   record Refusal(RequestId request, ErrorCode reason) {}
 

@@ -1,5 +1,6 @@
 package io.concordkv.node.shard;
 
+import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.store.BatchPreparation;
@@ -43,11 +44,13 @@ final class ApplyBatches {
   }
 
   /// Returns the first batch of `entries`, which are not empty and follow `before`.
-  ApplyBatch first(List<Entry> entries, SnapshotMark before) {
+  ///
+  /// @param revision that of the shard at `before`
+  ApplyBatch first(List<Entry> entries, SnapshotMark before, long revision) {
     var entry = entries.getFirst();
     var envelope = decode(entry);
     if (envelope == null) {
-      return changes(entries, null, before);
+      return changes(entries, null, before, revision);
     }
     var position = new SnapshotMark(entry.position(), before.configuration());
     var alone = new End(position, Rotation.BY_SIZE, ReclaimPlan.NONE);
@@ -60,19 +63,20 @@ final class ApplyBatches {
       case Command.Auth _ ->
           new ApplyBatch.Table(new End(position, count(entry), ReclaimPlan.NONE), envelope);
       case Command.Change _, Command.Membership _, Command.SetFlushPoint _, Command.Reclaim _ ->
-          changes(entries, envelope, before);
+          changes(entries, envelope, before, revision);
     };
   }
 
   /// @param first the decoded command of the first entry
   private ApplyBatch changes(
-      List<Entry> entries, @Nullable CommandEnvelope first, SnapshotMark before) {
+      List<Entry> entries, @Nullable CommandEnvelope first, SnapshotMark before, long revision) {
     var changes = new ArrayList<CommandEnvelope>(Math.min(entries.size(), MAX_EXPECTED_CHANGES));
     var refused = new ArrayList<ApplyBatch.Refusal>();
     var membership = new ArrayList<MembershipEntry>();
     var maintenance = new ArrayList<RequestId>();
     var keys = new BatchKeys();
     var position = before;
+    long raised = 0;
     var rotation = Rotation.NO;
     var reclaim = ReclaimPlan.NONE;
     for (int place = 0; place < entries.size() && rotation == Rotation.NO; place++) {
@@ -88,6 +92,13 @@ final class ApplyBatches {
         rotation = count(entry);
       } else if (envelope.command() instanceof Command.Change(var mutation)) {
         var why = rules.enabled() ? rules.refusal(envelope.by(), mutation) : null;
+        long given = envelope.mainRevision();
+        if (given > Math.max(revision, raised)) {
+          raised = given;
+        } else if (given > 0) {
+          // Reads at this revision may have been served. The sender tries again.
+          why = ErrorCode.NOT_LEADER;
+        }
         if (why == null) {
           changes.add(envelope);
         } else {
@@ -117,7 +128,8 @@ final class ApplyBatches {
         List.copyOf(refused),
         List.copyOf(membership),
         List.copyOf(maintenance),
-        keys.indexes);
+        keys.indexes,
+        raised);
   }
 
   /// The idempotency keys of a batch. Each is looked up in the state before the batch.

@@ -69,27 +69,29 @@ final class BatchStore {
 
   /// Passes the stored values that `mutations` need to `then`: at once if they are in memory.
   ///
-  /// @param pastBytes as in [MvccStore#prepare(List, long)]
-  void load(List<Mutation> mutations, long pastBytes, Consumer<LoadedValues> then) {
+  /// @param given as in [MvccStore#prepare(List, List, long)], like `pastBytes`
+  void load(
+      List<Mutation> mutations, List<Long> given, long pastBytes, Consumer<LoadedValues> then) {
     if (journal.isLoading()) {
       then.accept(LoadedValues.NOTHING);
       return;
     }
-    switch (store.prepare(mutations, pastBytes)) {
+    switch (store.prepare(mutations, given, pastBytes)) {
       case Prepared.Ready(var loaded) -> then.accept(loaded);
       case Prepared.ToLoad(var load) -> read(Lane.APPLY, load, then);
     }
   }
 
   /// Applies nothing while the shard has only a part of a base.
-  AppliedChanges apply(List<Mutation> mutations, LoadedValues loaded, WriteBatch rows) {
+  AppliedChanges apply(
+      List<Mutation> mutations, List<Long> given, LoadedValues loaded, WriteBatch rows) {
     if (journal.isLoading()) {
       return AppliedChanges.NONE;
     }
     var reached = new ArrayList<Long>();
     LongConsumer note = journal.position() > 0 ? reached::add : _ -> {};
     note.accept(store.revision());
-    var result = store.apply(mutations, loaded, rows, note);
+    var result = store.apply(mutations, given, loaded, rows, note);
     return new AppliedChanges(mutations, result.outcomes(), result.revisions(), reached);
   }
 

@@ -108,7 +108,8 @@ final class ChangesHandler implements BatchHandler<ApplyBatch.Changes> {
             List.copyOf(refused),
             batch.membership(),
             batch.maintenance(),
-            batch.keyIndexes());
+            batch.keyIndexes(),
+            batch.revision());
   }
 
   private static Mutation mutation(CommandEnvelope change) {
@@ -144,6 +145,7 @@ final class ChangesHandler implements BatchHandler<ApplyBatch.Changes> {
   private void load(ApplyBatch.Changes batch, Plan plan, Consumer<Prepared> ready) {
     store.load(
         plan.mutations(),
+        batch.givenRevisions(),
         plan.pastBytes(),
         loaded -> {
           if (loaded != LoadedValues.TOO_LARGE) {
@@ -169,7 +171,9 @@ final class ChangesHandler implements BatchHandler<ApplyBatch.Changes> {
   }
 
   private Result apply(ApplyBatch.Changes batch, Plan plan, LoadedValues loaded, WriteBatch rows) {
-    var changes = store.apply(plan.mutations(), loaded, rows);
+    var changes = store.apply(plan.mutations(), batch.givenRevisions(), loaded, rows);
+    // Refused changes raise the revision, too: readers wait for it.
+    shard.store().raise(batch.revision(), rows);
     storeResults(batch, changes, rows);
     journal.record(changes, batch.changes()::get, rows);
     for (var entry : batch.membership()) {

@@ -207,7 +207,7 @@ final class CommandApplier {
       if (pace.holds(rest)) {
         break;
       }
-      var batch = batches.first(rest, applied);
+      var batch = batches.first(rest, applied, shard.store.revision());
       place += (int) (batch.end().index() - rest.getFirst().index()) + 1;
       start(batch);
     }

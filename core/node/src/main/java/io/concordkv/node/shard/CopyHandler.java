@@ -109,6 +109,7 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
           () ->
               store.load(
                   replayed.step() == null ? replayed.changes() : replayed.step().reads(),
+                  List.of(),
                   Long.MAX_VALUE,
                   loaded -> ready.accept(rows -> apply(batch, replayed, loaded, false, rows))));
     }
@@ -201,7 +202,7 @@ final class CopyHandler implements BatchHandler<ApplyBatch.Copy> {
     var step = replayed.step();
     var changes =
         step == null
-            ? store.apply(replayed.changes(), loaded, rows)
+            ? store.apply(replayed.changes(), List.of(), loaded, rows)
             : AppliedChanges.of(shard.transactions().apply(step, index, loaded, rows));
     boolean malformed = badBase || (step != null && changes.anyRejected());
     for (int i = 0; step == null && i < changes.outcomes().size(); i++) {

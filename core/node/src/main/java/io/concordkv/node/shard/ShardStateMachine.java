@@ -78,6 +78,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   /// Returns the reason why this member serves no shard as a primary, or null.
   private final Supplier<@Nullable ConcordException> clusterRefusal;
 
+  /// See [#observeRevision].
+  private Runnable revisionObserver = () -> {};
+
   /// Whether the engine has a snapshot that is not yet in memory.
   private boolean installing;
 
@@ -132,7 +135,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     store.keepRows(split.isRunning());
     split.observe(() -> store.keepRows(split.isRunning()));
     var observers = new ArrayList<>(tables.observers());
-    observers.add(new WatchFeed(watches));
+    observers.add(new RevisionFeed());
     var target =
         new CommandApplier.Target(
             engine, store, tables, transactions, rules, lessor, journal, new AsCopy());
@@ -141,10 +144,24 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
             env, target, stored == null ? start : stored, flushSchedule, observers, listener, node);
   }
 
-  private record WatchFeed(WatchHub watches) implements ApplyObserver {
+  private final class RevisionFeed implements ApplyObserver {
     @Override
     public void written(List<Revision> revisions) {
       watches.publish(revisions);
+      revisionObserver.run();
+    }
+  }
+
+  /// Runs `observer` whenever the revision of the store may have risen. It replaces an earlier one.
+  public void observeRevision(Runnable observer) {
+    revisionObserver = observer;
+  }
+
+  /// Notes that this replica has applied all commands up to `revision` that can ever take effect.
+  public void extendHorizon(long revision) {
+    if (revision > store.readRevision()) {
+      store.extendHorizon(revision);
+      watches.publish(List.of());
     }
   }
 
@@ -487,5 +504,6 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     if (!journal.isLoading()) {
       watches.restored();
     }
+    revisionObserver.run();
   }
 }

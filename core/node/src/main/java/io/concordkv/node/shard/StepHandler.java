@@ -9,6 +9,7 @@ import io.concordkv.node.intent.StepPlan;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.txn.StepResult;
+import java.util.List;
 import java.util.function.Consumer;
 
 /// Applies the steps of transactions across shards.
@@ -18,7 +19,7 @@ record StepHandler(
 
   @Override
   public void prepare(ApplyBatch.Step batch, Consumer<Prepared> ready) {
-    if (!roleAllows(batch.command())) {
+    if (!roleAllows(batch.command()) || shard.transactions().isOutOfOrder(batch.envelope())) {
       Runnable refuse = () -> listener.applied(batch.envelope().request(), new StepResult.Moved());
       ready.accept(_ -> Result.of(AppliedChanges.NONE, false, refuse));
       return;
@@ -30,6 +31,7 @@ record StepHandler(
     var plan = shard.transactions().plan(batch.envelope());
     store.load(
         plan.reads(),
+        List.of(),
         Long.MAX_VALUE,
         loaded -> ready.accept(rows -> apply(batch, plan, loaded, rows)));
   }

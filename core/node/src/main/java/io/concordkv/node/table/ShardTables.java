@@ -43,6 +43,7 @@ public final class ShardTables {
   private final UpgradeTable upgrade = add(new UpgradeTable());
   private final ShadowTable shadow = add(new ShadowTable());
   private final RevisionAgeTable ages = add(new RevisionAgeTable());
+  private final CeilingTable ceiling = add(new CeilingTable());
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
   private final ArrayDeque<Long> mapChangeMillis = new ArrayDeque<>(0);
@@ -137,6 +138,11 @@ public final class ShardTables {
 
   public RevisionAges revisionAges() {
     return ages.current();
+  }
+
+  /// The highest revision that the keyspace's sequencer may have allocated. Only in its group.
+  public long ceiling() {
+    return ceiling.ceiling();
   }
 
   public LeaseTimes leaseTimes() {

@@ -47,9 +47,10 @@ final class DropFence {
       case TransactionMessage.Vote(var id, var voter, StepResult.Done _)
           when !isTrusted(coordinator) || map.get().isClosing(coordinator) ->
           new TransactionMessage.Vote(id, voter, new StepResult.Moved());
-      case TransactionMessage.Resolve(_, var committed) when committed && !isTrusted(coordinator) ->
+      case TransactionMessage.Resolve(_, var committed, _)
+          when committed && !isTrusted(coordinator) ->
           null;
-      case TransactionMessage.StatusReply(_, var committed)
+      case TransactionMessage.StatusReply(_, var committed, _)
           when committed && !isTrusted(coordinator) ->
           null;
       default -> message;

@@ -49,10 +49,13 @@ final class HeardPositions {
 
   /// Proposes `step` with the positions of other shards that it needs. Returns the reason of a
   /// refusal, or null if it was proposed.
+  ///
+  /// @param revision that of a committed transaction in its `resolve` step, or 0
   @Nullable ErrorCode propose(
-      Command.TransactionStep step, Principal by, Consumer<StepResult> result) {
+      Command.TransactionStep step, long revision, Principal by, Consumer<StepResult> result) {
     var steps = shard.steps();
-    return steps.propose(step, by, steps.journal().isRecording() ? needs(step) : null, result);
+    return steps.propose(
+        step, revision, by, steps.journal().isRecording() ? needs(step) : null, result);
   }
 
   private @Nullable ShardPositions needs(Command.TransactionStep step) {

@@ -176,7 +176,8 @@ final class LedShard {
 
   void receive(TransactionMessage message) {
     var accepted = fence.filter(message);
-    if (accepted instanceof TransactionMessage.StatusReply(var id, var committed) && !committed) {
+    if (accepted instanceof TransactionMessage.StatusReply(var id, var committed, _)
+        && !committed) {
       copies.release(id);
     }
     if (accepted != null) {
@@ -384,7 +385,7 @@ final class LedShard {
     switch (output) {
       case TransactionOutput.Send(_, TransactionMessage.Vote(_, _, StepResult.Done _)) ->
           env.reached("txn/prepared");
-      case TransactionOutput.Send(_, TransactionMessage.Resolve(_, var committed)) ->
+      case TransactionOutput.Send(_, TransactionMessage.Resolve(_, var committed, _)) ->
           env.reached(committed ? "txn/resolving" : "txn/aborting");
       case TransactionOutput.Propose(TransactionEntry.Decide _) -> env.reached("txn/deciding");
       case TransactionOutput.Answer(_, AttemptResult.Committed _) -> env.reached("txn/decided");
@@ -403,11 +404,14 @@ final class LedShard {
 
   private void propose(TransactionEntry entry) {
     var refused =
-        entry instanceof TransactionEntry.Resolve(var id, var committed) && committed
+        entry instanceof TransactionEntry.Resolve(var id, var committed, _) && committed
             ? copies.propose(id)
             : null;
     if (refused == null) {
-      refused = positions.propose(command(entry), user(entry), result -> applied(entry, result));
+      long revision = entry instanceof TransactionEntry.Resolve resolve ? resolve.revision() : 0;
+      refused =
+          positions.propose(
+              command(entry), revision, user(entry), result -> applied(entry, result));
     }
     if (refused != null) {
       applied(
@@ -437,7 +441,7 @@ final class LedShard {
               decide.abort(),
               decide.part().content(),
               decide.resent() && keepsResendsApart.getAsBoolean());
-      case TransactionEntry.Resolve(var id, var committed) -> new Command.Resolve(id, committed);
+      case TransactionEntry.Resolve(var id, var committed, _) -> new Command.Resolve(id, committed);
       case TransactionEntry.Forget(var transactions, var keysUpTo) ->
           new Command.Forget(transactions, keysUpTo);
     };

@@ -40,6 +40,12 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
             .toList()) {
       divided.addAll(divided(part, alone, map, routers));
     }
+    if (request.parts().size() > 1
+        && request.parts().stream().anyMatch(part -> map.sequencerOf(part.keyspace()) != null)) {
+      var code = ErrorCode.KEYSPACE_IS_SHARDED;
+      throw new ConcordException(
+          code, code.message() + ": a keyspace with a sequencer must be alone in its transaction");
+    }
     var claim = request.claim();
     if (claim != null && claim.keyspace() != 0) {
       moveHomeLast(divided, request, claim, map);

@@ -70,7 +70,7 @@ final class RecordCopies {
   /// @return the reason why that was impossible; the writes must then wait
   @Nullable ErrorCode propose(TransactionId transaction) {
     return transaction.hasSeveralWriters() && !stored().contains(transaction)
-        ? positions.propose(KeptRecords.entry(transaction), Principal.CLUSTER, _ -> {})
+        ? positions.propose(KeptRecords.entry(transaction), 0, Principal.CLUSTER, _ -> {})
         : null;
   }
 
@@ -100,7 +100,7 @@ final class RecordCopies {
     if (!released.isEmpty()) {
       var entry = new Command.Forget(List.copyOf(released), 0);
       released.clear();
-      var _ = positions.propose(entry, Principal.CLUSTER, _ -> {});
+      var _ = positions.propose(entry, 0, Principal.CLUSTER, _ -> {});
     }
   }
 }

@@ -22,6 +22,9 @@ import java.util.List;
 /// The frames of transactions between nodes. The format is docs/formats/node-frames.md.
 final class TransactionFrames {
 
+  /// The outcome of a transaction whose revision follows.
+  private static final int COMMITTED_AT = 2;
+
   private TransactionFrames() {}
 
   /// @param sender the node that sent the message first
@@ -159,8 +162,8 @@ final class TransactionFrames {
         write(out.u64(shard), result);
         yield FrameKind.VOTE;
       }
-      case TransactionMessage.Resolve(_, var committed) -> {
-        out.flag(committed);
+      case TransactionMessage.Resolve(_, var committed, var revision) -> {
+        writeOutcome(out, committed, revision);
         yield FrameKind.RESOLVE;
       }
       case TransactionMessage.Resolved(_, var shard) -> {
@@ -171,11 +174,26 @@ final class TransactionFrames {
         out.u64(shard);
         yield FrameKind.STATUS_QUERY;
       }
-      case TransactionMessage.StatusReply(_, var committed) -> {
-        out.flag(committed);
+      case TransactionMessage.StatusReply(_, var committed, var revision) -> {
+        writeOutcome(out, committed, revision);
         yield FrameKind.STATUS_REPLY;
       }
     };
+  }
+
+  private static void writeOutcome(ByteWriter out, boolean committed, long revision) {
+    if (revision == 0) {
+      out.flag(committed);
+    } else {
+      out.u8(COMMITTED_AT).varint(revision);
+    }
+  }
+
+  private static long readRevision(int outcome, ByteReader in) {
+    if (outcome > COMMITTED_AT) {
+      throw damaged("outcome", outcome);
+    }
+    return outcome == COMMITTED_AT ? in.varint() : 0;
   }
 
   private static TransactionMessage readMessage(FrameKind kind, ByteReader in) {
@@ -185,10 +203,16 @@ final class TransactionFrames {
           new TransactionMessage.Prepare(
               id, TransactionCodec.readRank(in), in.varint(), readPart(in));
       case VOTE -> new TransactionMessage.Vote(id, in.u64(), readStepResult(in));
-      case RESOLVE -> new TransactionMessage.Resolve(id, in.flag());
+      case RESOLVE -> {
+        int outcome = in.u8();
+        yield new TransactionMessage.Resolve(id, outcome > 0, readRevision(outcome, in));
+      }
       case RESOLVED -> new TransactionMessage.Resolved(id, in.u64());
       case STATUS_QUERY -> new TransactionMessage.StatusQuery(id, in.u64());
-      case STATUS_REPLY -> new TransactionMessage.StatusReply(id, in.flag());
+      case STATUS_REPLY -> {
+        int outcome = in.u8();
+        yield new TransactionMessage.StatusReply(id, outcome > 0, readRevision(outcome, in));
+      }
       default -> throw damaged("kind", kind.number());
     };
   }

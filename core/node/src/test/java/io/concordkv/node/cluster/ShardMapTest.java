@@ -271,7 +271,7 @@ final class ShardMapTest {
             2,
             List.of(7L),
             List.of(7L, 8L),
-            true);
+            ShardDescriptor.Purpose.RESERVED);
     var node = new NodeDescriptor(7, List.of(new NodeDescriptor.Label("zone", "x")), true, false);
     var lines = new ArrayList<String>();
     for (var row :

@@ -30,7 +30,19 @@ final class ShardRouterTest {
     for (int i = 0; i <= splitPoints.size(); i++) {
       var to = i == splitPoints.size() ? Bytes.EMPTY : splitPoints.get(i);
       shards.add(
-          new ShardDescriptor(10 + i, 7, from, to, 0, 0, 0, 0, 0, List.of(), List.of(), false));
+          new ShardDescriptor(
+              10 + i,
+              7,
+              from,
+              to,
+              0,
+              0,
+              0,
+              0,
+              0,
+              List.of(),
+              List.of(),
+              ShardDescriptor.Purpose.KEYS));
       from = to;
     }
     return new ShardRouter(keyspace, shards.reversed());

@@ -60,7 +60,8 @@ final class ApplyBatchProperty {
     }
     var start = new SnapshotMark(LogPosition.START, Configuration.of(List.of(1L)));
 
-    var batch = new ApplyBatches(new FlushSchedule(10_000, 1 << 20), UNGUARDED).first(log, start);
+    var batch =
+        new ApplyBatches(new FlushSchedule(10_000, 1 << 20), UNGUARDED).first(log, start, 1);
 
     assertThat(((ApplyBatch.Changes) batch).changes()).hasSameSizeAs(log);
   }
@@ -115,7 +116,7 @@ final class ApplyBatchProperty {
       var batch = log.subList(from, to);
       int place = 0;
       while (place < batch.size()) {
-        var end = batches.first(batch.subList(place, batch.size()), at).end();
+        var end = batches.first(batch.subList(place, batch.size()), at, 1).end();
         assertThat(end.index()).isGreaterThan(at.last().index());
         place += (int) (end.index() - at.last().index());
         assertThat(end.position().last()).isEqualTo(batch.get(place - 1).position());

@@ -45,6 +45,9 @@ final class BatchEvaluation {
   // State of the current mutation: its revision, 0 until its first change, and its changes.
   private long main;
 
+  /// The revision that the current mutation has brought, or 0 if it takes the next one.
+  private long given;
+
   /// The events of the mutation that is being applied.
   private List<Event> events = new ArrayList<>(1);
 
@@ -84,8 +87,11 @@ final class BatchEvaluation {
     }
   }
 
-  Outcome apply(Mutation mutation) {
+  /// @param revision that of the mutation, or 0 if it takes the next one
+  Outcome apply(Mutation mutation, long revision) {
     main = 0;
+    given = revision;
+    keyspace.revisions.raiseTo(given - 1);
     var outcome =
         switch (mutation) {
           case Operation.Put put -> put(put);
@@ -95,6 +101,7 @@ final class BatchEvaluation {
           case Mutation.GrantLease grant -> grant(grant);
           case Mutation.RevokeLease revoke -> revoke(revoke);
         };
+    keyspace.revisions.raiseTo(given);
     if (main != 0) {
       if (events.size() == 1 && !(events instanceof EventParts)) {
         revisions.add(new Revision(main, List.of(events.getFirst())));
@@ -347,7 +354,8 @@ final class BatchEvaluation {
   /// The revision of the current mutation, allocated by its first change.
   private long draw() {
     if (main == 0) {
-      main = keyspace.revisions.next();
+      main = given == 0 ? keyspace.revisions.next() : given;
+      keyspace.revisions.raiseTo(main);
     }
     return main;
   }

@@ -60,19 +60,22 @@ public final class BatchPreparation {
   /// Whether a compared value was not in memory, which makes this plan invalid.
   private boolean undecided;
 
-  private BatchPreparation(ResidentKeyspace keyspace, LiveView live) {
-    revision = keyspace.revision();
+  private BatchPreparation(ResidentKeyspace keyspace, LiveView live, long revision) {
+    this.revision = revision;
     compactRevision = keyspace.compactRevision;
     this.live = live;
   }
 
   /// Finds the stored values that `mutations` read, for [MvccStore#prepare(List, long)].
-  static MvccStore.Prepared prepare(MvccStore store, List<Mutation> mutations, long pastBytes) {
+  ///
+  /// @param base the revision before the first mutation. The store has no change above its own
+  static MvccStore.Prepared prepare(
+      MvccStore store, List<Mutation> mutations, long base, long pastBytes) {
     if (!reads(mutations)) {
       return new MvccStore.Prepared.Ready(LoadedValues.NOTHING);
     }
     var keyspace = store.keyspace;
-    var onLoop = new BatchPreparation(keyspace, keyspace.live.now());
+    var onLoop = new BatchPreparation(keyspace, keyspace.live.now(), base);
     onLoop.plan(mutations, entry -> onLoop.cached(entry, keyspace.recent));
     var resident = onLoop.resident(keyspace.recent);
     if (resident != null) {
@@ -80,7 +83,7 @@ public final class BatchPreparation {
     }
     // Without a plan or a scan, the worker does not read the index.
     var frozen = onLoop.undecided || !onLoop.scans.isEmpty() ? keyspace.live.freeze() : onLoop.live;
-    var plan = onLoop.undecided ? new BatchPreparation(keyspace, frozen) : onLoop;
+    var plan = onLoop.undecided ? new BatchPreparation(keyspace, frozen, base) : onLoop;
     var view = store.engine.view();
     return new MvccStore.Prepared.ToLoad(() -> {
       try (view) {

@@ -76,12 +76,14 @@ final class FrozenRange implements RangeRead {
   /// Freezes the data of a checked query. On the loop.
   ///
   /// @param copiedKeys as in the options of the store
-  static RangeRead of(MvccStore store, RangeQuery query, int copiedKeys, long mostBytes) {
+  static RangeRead of(MvccStore store, RangeQuery asked, int copiedKeys, long mostBytes) {
     var keyspace = store.keyspace;
     var live = keyspace.live.now();
-    long revision = store.revision();
+    long revision = store.readRevision();
+    // The revisions up to the horizon all have the present state.
+    var query = asked.revision() >= store.revision() ? asked.at(0) : asked;
     long count = live.count(query.span());
-    boolean past = query.revision() > 0 && query.revision() < revision;
+    boolean past = query.revision() > 0;
     if (past && query.span().single()) {
       var entry = live.find(query.span().key());
       past = entry == null || entry.main() > query.revision();

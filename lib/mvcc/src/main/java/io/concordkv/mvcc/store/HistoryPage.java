@@ -53,7 +53,7 @@ public record HistoryPage(List<Revision> revisions, long through) {
       view = store.engine.view();
       era = store.era;
       oldest = store.keyspace.previousCompactRevision;
-      revision = store.revision();
+      revision = store.resolvedRevision();
     }
 
     /// Null unless `store` has applied its last compaction, and no step of the purge. On the loop.

@@ -120,7 +120,7 @@ public final class KeyspaceImport {
   ///
   /// @param compactRevision at most `revision`, or 0 if the keyspace was never compacted
   public static void end(MvccStore store, long revision, long compactRevision, WriteBatch batch) {
-    store.keyspace.revisions.skipTo(Math.max(revision, store.revision()));
+    store.keyspace.revisions.raiseTo(revision);
     if (compactRevision > 0) {
       var compaction = List.<Mutation>of(new Mutation.Compact(compactRevision));
       var _ = store.apply(compaction, LoadedValues.NOTHING, batch);

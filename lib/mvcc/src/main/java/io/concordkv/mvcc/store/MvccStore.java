@@ -48,8 +48,19 @@ import org.jspecify.annotations.Nullable;
 /// A compaction makes old revisions unreadable at once. [#purgeStep], [#purge] and [#purged] then
 /// delete their rows in small steps.
 ///
+/// An *ordered* store shares its revisions with the other shards of its keyspace. Each mutation
+/// brings its revision, so there are holes. A transaction across shards can also write below the
+/// newest revision. Three revisions then differ, which are otherwise equal:
+///
+/// | revision | meaning |
+/// |---|---|
+/// | [#revision()] | the highest one that was applied. It is stored, and equal on all replicas |
+/// | [#readRevision()] | only pending writes can still get it or a lower one |
+/// | [#resolvedRevision()] | no write can still get it or a lower one |
+///
 /// Invariants:
-/// - A mutation that changes keys creates exactly one revision. Revisions are dense.
+/// - A mutation that changes keys creates exactly one revision.
+/// - The revisions of each key increase.
 /// - Mutations have the same result on every member, whatever is in memory there.
 /// - A rejected mutation changes nothing.
 /// - Memory and engine agree whenever a batch has been written, except while the store reloads.
@@ -74,6 +85,18 @@ public final class MvccStore {
   /// Whether a watch wants previous key-value pairs, so that events carry those in memory.
   private boolean offersPrevious;
 
+  /// See [#changes()].
+  private long changes;
+
+  /// Whether the revisions come from a sequencer.
+  private boolean ordered;
+
+  /// The highest revision up to which the shard is known to get no further command.
+  private long horizon;
+
+  /// The highest revision that no pending write can get, or [Long#MAX_VALUE] if none is pending.
+  private long beforePending = Long.MAX_VALUE;
+
   /// @param withKeys is false if the rows are unchecked, and the caller will [#suspend] the store
   public MvccStore(Engine engine, MvccOptions options, boolean withKeys) {
     this.engine = engine;
@@ -87,8 +110,48 @@ public final class MvccStore {
     return new MvccStore(engine, options, true);
   }
 
+  /// The highest applied revision.
   public long revision() {
     return keyspace.revision();
+  }
+
+  /// The newest revision for reads. The caller of a read must exclude pending writes of its keys.
+  public long readRevision() {
+    return Math.max(revision(), horizon);
+  }
+
+  /// The revision up to which the history is final.
+  public long resolvedRevision() {
+    return Math.min(readRevision(), beforePending);
+  }
+
+  /// The highest final revision that all replicas reach by their log alone.
+  public long comparableRevision() {
+    return Math.min(revision(), beforePending);
+  }
+
+  public boolean isOrdered() {
+    return ordered;
+  }
+
+  /// Notes that the revisions come from a sequencer.
+  public void joinOrder() {
+    ordered = true;
+  }
+
+  /// Notes that the store has applied all commands up to `revision` that can ever take effect.
+  public void extendHorizon(long revision) {
+    horizon = Math.max(horizon, revision);
+  }
+
+  /// Sets the highest revision that no pending write can get. It is [Long#MAX_VALUE] without one.
+  public void limitResolved(long revision) {
+    beforePending = revision;
+  }
+
+  /// The number of revisions with a change since this object was created.
+  public long changes() {
+    return changes;
   }
 
   /// The last compact revision; -1 if never compacted.
@@ -148,7 +211,7 @@ public final class MvccStore {
   /// fails if it reads more than `mostBytes` from the engine.
   public RangeRead range(RangeQuery query, long mostBytes) {
     available();
-    var wrong = RangeArrangement.wrong(query, revision(), compactRevision());
+    var wrong = RangeArrangement.wrong(query, readRevision(), compactRevision());
     if (wrong != null) {
       throw new ConcordException(wrong);
     }
@@ -196,7 +259,7 @@ public final class MvccStore {
         readOnly,
         keyspace.live.freeze(),
         new VersionReader(this, mostBytes),
-        revision(),
+        readRevision(),
         compactRevision());
   }
 
@@ -208,21 +271,34 @@ public final class MvccStore {
   /// @param pastBytes limit of the ranges of the first mutation, which may exceed its footprint.
   ///   Above it, the result is [LoadedValues#TOO_LARGE]
   public Prepared prepare(List<Mutation> mutations, long pastBytes) {
+    return prepare(mutations, List.of(), pastBytes);
+  }
+
+  /// @param given as in [#apply(List, List, LoadedValues, WriteBatch, LongConsumer)]
+  public Prepared prepare(List<Mutation> mutations, List<Long> given, long pastBytes) {
     Check.that(!reloading, "no mutation is applied while the store reloads");
-    return BatchPreparation.prepare(this, mutations, pastBytes);
+    long base = given.isEmpty() ? revision() : Math.max(revision(), given.getFirst() - 1);
+    return BatchPreparation.prepare(this, mutations, base, pastBytes);
   }
 
   /// Evaluates `mutations` in order and adds their changes to `batch`. The caller writes the batch
   /// to the engine before it calls any other method.
   public Applied apply(List<Mutation> mutations, LoadedValues loaded, WriteBatch batch) {
-    return apply(mutations, loaded, batch, _ -> {});
+    return apply(mutations, List.of(), loaded, batch, _ -> {});
   }
 
+  /// @param given the ascending revisions of the mutations, or none if each takes the next one. A
+  ///   pending write may have a lower one than the store. It is alone, and reads nothing
   /// @param reached gets the revision behind each mutation
   public Applied apply(
-      List<Mutation> mutations, LoadedValues loaded, WriteBatch batch, LongConsumer reached) {
+      List<Mutation> mutations,
+      List<Long> given,
+      LoadedValues loaded,
+      WriteBatch batch,
+      LongConsumer reached) {
     Check.that(!reloading, "no mutation is applied while the store reloads");
     var before = keyspace.meta();
+    keyspace.revisions.raiseTo(loaded.revision());
     var reads =
         new BatchReads(keyspace, loaded, BatchPreparation.reads(mutations), mutations.size() > 1);
     var evaluation = new BatchEvaluation(keyspace, format, reads, batch, options.longDeletion());
@@ -232,7 +308,8 @@ public final class MvccStore {
     for (var mutation : mutations) {
       // Earlier mutations of the batch may have made the response larger.
       boolean answered = answers(mutation);
-      var outcome = evaluation.apply(answered ? mutation : ChangeOnly.of(mutation));
+      long revision = given.isEmpty() ? 0 : given.get(outcomes.size());
+      var outcome = evaluation.apply(answered ? mutation : ChangeOnly.of(mutation), revision);
       reached.accept(revision());
       outcomes.add(
           answered || outcome instanceof Outcome.Rejected ? outcome : new Outcome.Unanswered());
@@ -244,7 +321,16 @@ public final class MvccStore {
     if (!keyspace.meta().equals(before)) {
       batch.put(format.metaKey(), format.meta(keyspace.meta()));
     }
+    changes += evaluation.revisions().size();
     return new Applied(outcomes, evaluation.revisions());
+  }
+
+  /// Raises the revision without a change of keys, unless it is at least `revision`.
+  public void raise(long revision, WriteBatch batch) {
+    if (revision > revision()) {
+      keyspace.revisions.raiseTo(revision);
+      batch.put(format.metaKey(), format.meta(keyspace.meta()));
+    }
   }
 
   /// The reason why `commit` could not apply its first branch now; null if it could. Changes
@@ -310,7 +396,8 @@ public final class MvccStore {
   /// Freezes the keyspace for listings of keys and versions.
   public FrozenKeyspace freeze() {
     available();
-    return new FrozenKeyspace(keyspace.live.freeze(), engine.view(), format, keyspace.meta());
+    return new FrozenKeyspace(
+        keyspace.live.freeze(), engine.view(), format, keyspace.meta(readRevision()));
   }
 
   /// Freezes the current pairs and leases for a copy in another format.
@@ -389,7 +476,7 @@ public final class MvccStore {
         new HistoryPage.Request(
             from, limit, options.historyBytes(), wanted, previous, revisionBytes);
     var view = engine.view();
-    long revision = revision();
+    long revision = resolvedRevision();
     long compactRevision = compactRevision();
     return () -> {
       try (view) {
@@ -417,11 +504,13 @@ public final class MvccStore {
     available();
     var wrong =
         RangeArrangement.wrong(
-            RangeQuery.of(Span.of(Bytes.EMPTY)).at(revision), revision(), compactRevision());
+            RangeQuery.of(Span.of(Bytes.EMPTY)).at(revision),
+            resolvedRevision(),
+            compactRevision());
     if (wrong != null) {
       throw new ConcordException(wrong);
     }
-    long upTo = revision == 0 ? revision() : revision;
+    long upTo = revision == 0 ? comparableRevision() : revision;
     return new KeyspaceHasher(engine.view(), format, compactRevision(), upTo)::finish;
   }
 

@@ -88,7 +88,7 @@ final class ResidentKeyspace {
 
   /// Reports that a change of revision `by` has deleted pairs of the total size `gone`.
   void supersede(PairsSize gone, long by) {
-    deletedCreateRevision = by;
+    deletedCreateRevision = Math.max(deletedCreateRevision, by);
     // A search for the deleted keys would stall the loop.
     recent.clear();
     if (superseded != null) {
@@ -169,7 +169,11 @@ final class ResidentKeyspace {
   }
 
   Meta meta() {
-    return new Meta(revision(), compactRevision, previousCompactRevision, purgedRevision);
+    return meta(revision());
+  }
+
+  Meta meta(long revision) {
+    return new Meta(revision, compactRevision, previousCompactRevision, purgedRevision);
   }
 
   /// Scans the data table once and reads the newest version of every key.

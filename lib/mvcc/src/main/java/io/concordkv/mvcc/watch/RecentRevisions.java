@@ -29,13 +29,24 @@ final class RecentRevisions {
     if (!complete()) {
       return;
     }
-    // The events of a long deletion are not created.
-    bytes += revision.events().size() > maxBytes / EVENT_BYTES ? maxBytes + 1 : bytes(revision);
+    bytes += bytes(revision, maxBytes);
     if (complete()) {
       revisions.add(revision);
     } else {
       revisions.clear();
     }
+  }
+
+  /// Notes that revisions were published without their events.
+  void skip() {
+    bytes = maxBytes + 1;
+    revisions.clear();
+  }
+
+  /// The size of a revision, or any size above `limit`. The events of a long deletion are not
+  /// created.
+  static long bytes(Revision revision, long limit) {
+    return revision.events().size() > limit / EVENT_BYTES ? limit + 1 : bytes(revision);
   }
 
   static long bytes(Revision revision) {

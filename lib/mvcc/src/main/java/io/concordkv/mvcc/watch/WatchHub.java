@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 /// 6. A watch is cancelled if its events of one revision exceed its limit of memory.
 /// 7. While no further event can follow (`endReason`), a watch is cancelled once it is synced.
 ///
+/// In an ordered store, only the history up to the resolved revision is published or read
+/// ([UnresolvedRevisions]).
+///
 /// Invariants:
 /// - A watch receives every matching event exactly once, in the order of revisions.
 /// - The events of a revision are sent together, unless the client accepts fragments.
@@ -85,6 +88,7 @@ public final class WatchHub {
   private final TreeMap<Long, RegisteredWatch> syncedBySequence = new TreeMap<>();
 
   private final RecentRevisions recent;
+  private final UnresolvedRevisions unresolved;
   private final TouchedWatches touchedWatches;
   private final CompactionGrace grace;
   private final Consumer<CorruptionError> damaged;
@@ -128,7 +132,9 @@ public final class WatchHub {
         new TouchedWatches(synced, syncedBySequence.values(), options.catchUpRevisions());
     grace = new CompactionGrace(store, env.loop());
     jitter = env.random("watch-progress");
-    published = store.revision();
+    published = store.resolvedRevision();
+    unresolved = new UnresolvedRevisions(options.recentBytes());
+    unresolved.reset(published, store.revision());
     reportedCompaction = store.compactRevision();
   }
 
@@ -167,10 +173,22 @@ public final class WatchHub {
     return lagging.size();
   }
 
-  /// Sends new revisions to the watches. Call it after they were written to the engine.
+  /// Sends new revisions to the watches. Call it after they were written to the engine, and
+  /// whenever the resolved revision has risen.
   public void publish(List<Revision> revisions) {
     boolean compacted = grace.noticeCompaction();
-    previousPairs.publish(revisions);
+    var resolved =
+        store.isOrdered()
+            ? unresolved.release(revisions, store.resolvedRevision(), store.revision())
+            : revisions;
+    if (resolved == null) {
+      env.reached("watch/resolved-from-history");
+      skipToResolved();
+      catchUp();
+      answerProgress();
+    } else {
+      previousPairs.publish(resolved);
+    }
     if (compacted) {
       grace.releaseIfUnused(lagging, published);
     }
@@ -250,22 +268,30 @@ public final class WatchHub {
   /// watch that needs compacted revisions; the others continue at their next revision.
   public void restored() {
     grace.release();
+    unresolved.reset(store.resolvedRevision(), store.revision());
+    skipToResolved();
+    lagging.all().forEach(this::cancelIfCompacted);
+    reportCompaction();
+    catchUp();
+    endIfFinal();
+  }
+
+  /// Lets the synced watches read the unpublished revisions from the history.
+  private void skipToResolved() {
     previousPairs.flush();
-    if (store.revision() != published) {
+    long resolved = store.resolvedRevision();
+    if (resolved != published) {
       for (var watch : new ArrayList<>(syncedBySequence.values())) {
         long next = Math.max(watch.next, published + 1);
-        if (next <= store.revision()) {
+        if (next <= resolved) {
           synced.remove(watch);
           syncedBySequence.remove(watch.sequence);
           lag(watch, next);
         }
       }
-      published = store.revision();
+      recent.skip();
+      published = resolved;
     }
-    lagging.all().forEach(this::cancelIfCompacted);
-    reportCompaction();
-    catchUp();
-    endIfFinal();
   }
 
   /// Cancels the synced watches if no further event can follow. Call it when the reason changes.
@@ -292,14 +318,17 @@ public final class WatchHub {
   }
 
   void start(RegisteredWatch watch, long startRevision) {
-    if (store.compactRevision() >= RAISED && startRevision - store.revision() > MAX_LEAD) {
+    // An idle shard of an ordered keyspace can be any number of revisions behind the others.
+    if (!store.isOrdered()
+        && store.compactRevision() >= RAISED
+        && startRevision - revision() > MAX_LEAD) {
       watch.state = RegisteredWatch.State.COMPACTED;
       watch.stream.compacted(watch, store.compactRevision());
       return;
     }
     previousPairs.add(watch);
-    if (startRevision == 0 || startRevision > store.revision()) {
-      watch.next = Math.max(startRevision, store.revision() + 1);
+    if (startRevision == 0 || startRevision > revision()) {
+      watch.next = Math.max(startRevision, revision() + 1);
       sync(watch);
     } else {
       lag(watch, startRevision);
@@ -350,7 +379,7 @@ public final class WatchHub {
     }
     reading = true;
     recent.clear();
-    long frozen = store.revision();
+    long frozen = store.resolvedRevision();
     long era = store.era();
     var history = grace.history(group, options.catchUpRevisions(), revisionBytes());
     var events = new CatchUpEvents(group);
@@ -425,7 +454,11 @@ public final class WatchHub {
   }
 
   long revision() {
-    return store.revision();
+    return store.readRevision();
+  }
+
+  boolean isOrdered() {
+    return store.isOrdered();
   }
 
   long compactRevision() {

@@ -216,9 +216,11 @@ public final class WatchStream implements AutoCloseable {
       for (var watch : watches.values()) {
         next = watch.state == RegisteredWatch.State.SYNCED ? Math.max(next, watch.next) : next;
       }
-      if (next == 0 || next > hub.revision() + 1) {
+      // A consumer that merges ordered shards waits for each response.
+      boolean merges = sink.tracksPositions() && hub.isOrdered();
+      if (!merges && (next == 0 || next > hub.revision() + 1)) {
         progressWanted.clear();
-      } else if (next > hub.published() + 1) {
+      } else if (!merges && next > hub.published() + 1) {
         hub.awaitProgress(this);
         return;
       } else {
