@@ -27,6 +27,7 @@ import io.concordkv.sim.oracle.LeasePromises;
 import io.concordkv.sim.oracle.QueueBoundsCheck;
 import io.concordkv.sim.oracle.ReadLeases;
 import io.concordkv.sim.oracle.StateCheck;
+import io.concordkv.sim.order.OrderWorkload;
 import io.concordkv.sim.site.SimSites;
 import io.concordkv.sim.snapshot.SnapshotOperator;
 import io.concordkv.sim.split.SplitWorkload;
@@ -78,6 +79,7 @@ public final class SimRun {
   private final KeyspaceClients keyspaces;
   private final BankClients bank;
   private final SplitWorkload splits;
+  private final OrderWorkload order;
   private final SnapshotOperator operator;
   private final @Nullable BackupOperator backups;
   private final Nemesis nemesis;
@@ -121,6 +123,7 @@ public final class SimRun {
     keyspaces = new KeyspaceClients(simulation, cluster, swarm);
     bank = new BankClients(simulation, cluster, swarm);
     splits = new SplitWorkload(simulation, cluster, swarm);
+    order = new OrderWorkload(simulation, cluster, swarm);
     operator = new SnapshotOperator(simulation, cluster, swarm, replay);
     backups =
         swarm.has(SwarmToggle.BACKUPS)
@@ -236,6 +239,9 @@ public final class SimRun {
       if (swarm.has(SwarmToggle.SPLITS)) {
         splits.start();
       }
+      if (swarm.has(SwarmToggle.ORDER)) {
+        order.start();
+      }
       if (backups != null) {
         backups.start();
       }
@@ -247,6 +253,7 @@ public final class SimRun {
         backups.heal();
       }
       splits.rest();
+      order.rest();
       phases.healCore();
       nemesis.healAll();
       simulation.withoutFaultSites();
@@ -256,6 +263,7 @@ public final class SimRun {
       keyspaces.stop();
       bank.stop();
       splits.stop();
+      order.stop();
       sites.stop();
       simulation.runFor(swarm.has(SwarmToggle.LEASES) ? LEASES_END : REQUESTS_END);
       if (setup.beyond()) {
@@ -337,6 +345,7 @@ public final class SimRun {
     if (swarm.has(SwarmToggle.SPLITS)) {
       splits.judge(phases::await);
     }
+    order.judge(phases::await);
     var open = keyspaces.readEverything();
     Violation.unless(phases.await(open::isEmpty), "keyspace.answers", () -> "no answer: " + open);
     if (swarm.has(SwarmToggle.TRANSACTIONS)) {

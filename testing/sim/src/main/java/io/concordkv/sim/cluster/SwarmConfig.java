@@ -177,7 +177,7 @@ public record SwarmConfig(
   public boolean has(SwarmToggle toggle) {
     boolean possible =
         switch (toggle) {
-          case TRANSACTIONS, SHARDS, SPLITS -> has(SwarmToggle.KEYSPACES);
+          case TRANSACTIONS, SHARDS, SPLITS, ORDER -> has(SwarmToggle.KEYSPACES);
           case LOCKS, DROPS -> has(SwarmToggle.TRANSACTIONS);
           default -> true;
         };

@@ -91,7 +91,9 @@ public enum SwarmToggle {
   DIALS(0),
   /// Writes have idempotency keys, and their requests are lost, delayed and copied. No seed draws
   /// this toggle.
-  RESENDS(0);
+  RESENDS(0),
+  /// A sharded keyspace has a sequencer. Only with keyspaces, without backups, and on request.
+  ORDER(0);
 
   /// Number of seeds in four, on average, that have this toggle on.
   private final int quarters;

@@ -23,7 +23,6 @@ import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
 import io.concordkv.sim.cluster.SwarmConfig;
 import io.concordkv.sim.cluster.SwarmToggle;
-import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.sim.transaction.BankClients;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.Simulation;
@@ -134,7 +133,7 @@ public final class KeyspaceClients {
       var placement = map.shardsOf(keyspace.id()).getFirst().placement();
       var nodes = chance.nextBoolean() ? someNodes() : adjacent(placement);
       node.keyspaces().place(keyspace.name(), withSpared(nodes), ignored);
-    } else if (!keyspace.name().equals(SplitWorkload.KEYSPACE)) {
+    } else if (!ShardChecks.hasOwnChecks(keyspace.name())) {
       call(map, keyspace, up.get(chance.nextInt(up.size())), kind < 60);
     }
   }
@@ -168,10 +167,10 @@ public final class KeyspaceClients {
     }
   }
 
-  /// The keyspaces with accounts or splits stay until the end.
+  /// The keyspaces with accounts, splits or a sequencer stay until the end.
   private static boolean isOwn(KeyspaceDescriptor keyspace) {
     return !keyspace.name().startsWith(BankClients.PREFIX)
-        && !keyspace.name().equals(SplitWorkload.KEYSPACE);
+        && !ShardChecks.hasOwnChecks(keyspace.name());
   }
 
   /// A placement with one node more or less. So replicas often return soon after their removal,

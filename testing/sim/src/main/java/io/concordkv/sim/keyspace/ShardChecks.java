@@ -12,6 +12,7 @@ import io.concordkv.sim.net.FrameObserver;
 import io.concordkv.sim.oracle.ClusterOracle;
 import io.concordkv.sim.oracle.FilesCheck;
 import io.concordkv.sim.oracle.StateCheck;
+import io.concordkv.sim.order.OrderWorkload;
 import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.transport.Frame;
@@ -40,8 +41,8 @@ public final class ShardChecks implements FrameObserver {
   private final Predicate<String> damaged;
   private final TreeMap<Long, Checks> byShard = new TreeMap<>();
 
-  /// Shards whose state does not follow from their own log. [SplitWorkload] checks their content.
-  private final TreeSet<Long> splittable = new TreeSet<>();
+  /// The shards that the model of a log does not describe. Their clients check their content.
+  private final TreeSet<Long> unmodelled = new TreeSet<>();
 
   /// The names of the witnesses, whose logs have no commands.
   private final TreeSet<String> witnesses = new TreeSet<>();
@@ -69,6 +70,11 @@ public final class ShardChecks implements FrameObserver {
     this.others = others;
     this.media = media;
     this.damaged = damaged;
+  }
+
+  /// Whether only the clients of a keyspace check its content.
+  static boolean hasOwnChecks(String keyspace) {
+    return keyspace.equals(SplitWorkload.KEYSPACE) || keyspace.equals(OrderWorkload.KEYSPACE);
   }
 
   private Checks checks(long shard) {
@@ -104,7 +110,7 @@ public final class ShardChecks implements FrameObserver {
     var open = new ArrayList<String>();
     byShard.forEach((shard, checks) -> {
       long size = checks.replay.size();
-      if (size > 0 && exists.test(shard) && !splittable.contains(shard)) {
+      if (size > 0 && exists.test(shard) && !unmodelled.contains(shard)) {
         var step = checks.replay.step(size);
         step.intents().forEach(id -> open.add("intent " + id + " in shard " + shard));
         step.records().forEach(id -> open.add("record " + id + " in shard " + shard));
@@ -124,8 +130,8 @@ public final class ShardChecks implements FrameObserver {
     newest = map.version() > newest.version() ? map : newest;
     byShard.forEach((shard, checks) -> noteRemoval(node, shard, checks));
     for (var shard : node.hosted()) {
-      if (map.nameOfShard(shard.id()).equals(SplitWorkload.KEYSPACE)) {
-        splittable.add(shard.id());
+      if (hasOwnChecks(map.nameOfShard(shard.id()))) {
+        unmodelled.add(shard.id());
       }
       if (shard.id() != Node.GROUP) {
         look(name, shard, env);
@@ -141,7 +147,7 @@ public final class ShardChecks implements FrameObserver {
     if (witnesses.contains(name)) {
       return;
     }
-    if (!splittable.contains(shard.id())) {
+    if (!unmodelled.contains(shard.id())) {
       checks.states.look(name, shard, env);
     }
     checks.files.look(name, shard, env);

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 ///
 /// J is for journals, promotions and standby clusters. B is for backups. L is for liveness under
 /// partial failures, and W for the connections between members. G is for migrations from etcd. O is
-/// for writes that must apply once.
+/// for writes that must apply once. Q is for the sequencer and the order of revisions.
 final class KnownBugs {
   private KnownBugs() {}
 
@@ -41,6 +41,7 @@ final class KnownBugs {
     span(rows, "W", 1, 3);
     span(rows, "G", 1, 10);
     span(rows, "O", 1, 7);
+    span(rows, "Q", 1, 14);
     return rows;
   }
 
@@ -60,7 +61,7 @@ final class KnownBugs {
     while (digits < name.length() && Character.isDigit(name.charAt(digits))) {
       digits++;
     }
-    int order = "RSMENPADKJTHBLWO".indexOf(name.charAt(0));
+    int order = "RSMENPADKJTHBLWOQ".indexOf(name.charAt(0));
     return "%02d%03d%s"
         .formatted(order, Integer.parseInt(name.substring(1, digits)), name.substring(digits));
   }

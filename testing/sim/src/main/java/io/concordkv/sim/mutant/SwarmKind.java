@@ -12,6 +12,8 @@ enum SwarmKind {
   SPLITS("splits", SplitsSeedRun.class, 1),
   /// As `SPLITS`, with copies of writes that have idempotency keys.
   RESENDS("resends", ResendsSeedRun.class, 1),
+  /// As `KEYSPACES`, with a sharded one that has a sequencer.
+  ORDER("order", OrderSeedRun.class, 1),
   /// Tests a primary cluster and its standby with each seed.
   STANDBY("standby", StandbySeedRun.class, 1),
 
