@@ -29,6 +29,7 @@ import io.concordkv.edge.keyspace.MemberHeader;
 import io.concordkv.edge.keyspace.ShardName;
 import io.concordkv.edge.local.LocalMethods;
 import io.concordkv.edge.memory.KeyspaceMemory;
+import io.concordkv.edge.sharded.KeyspaceRevisions;
 import io.concordkv.edge.sharded.ShardAccess;
 import io.concordkv.edge.sharded.ShardedCalls;
 import io.concordkv.edge.sharded.ShardedRoles;
@@ -350,6 +351,7 @@ public final class EtcdServices implements KeyspaceStreams {
         definitions,
         shared.features,
         new ShardedRules(() -> gateway.keyspaces().router(name, router)),
+        new KeyspaceRevisions(gateway.keyspaces(), router.keyspace()),
         node.keyspaces(),
         new ShardedCalls(gateway.methods(), name),
         new LockKeyspace(shared.server, name, streams, null),

@@ -12,6 +12,8 @@ import io.concordkv.edge.feature.ServerFeature;
 import io.concordkv.edge.feature.ServiceScope;
 import io.concordkv.edge.local.LocalMethods;
 import io.concordkv.edge.memory.KeyspaceMemory;
+import io.concordkv.edge.sharded.KeyspaceRevisions;
+import io.concordkv.edge.sharded.OrderedWatchCall;
 import io.concordkv.edge.sharded.ShardedCalls;
 import io.concordkv.edge.sharded.ShardedKvService;
 import io.concordkv.edge.sharded.ShardedLeaseService;
@@ -61,6 +63,7 @@ public final class ShardedServices implements KeyspaceStreams {
       List<ServerServiceDefinition> defaults,
       List<ServerFeature> features,
       ShardedRules rules,
+      KeyspaceRevisions revisions,
       KeyspaceChanges keyspaces,
       ShardedCalls calls,
       LockKeyspace locks,
@@ -74,7 +77,7 @@ public final class ShardedServices implements KeyspaceStreams {
     this.process = process;
     this.memory = memory;
     this.limits = limits;
-    var keys = new ShardedKvService(rules, calls, limits, streams, memory);
+    var keys = new ShardedKvService(rules, revisions, calls, limits, streams, memory);
     var scope =
         new ServiceScope(
             name, new ServiceScope.OfShards(rules, keys), memory, streams, this::service);
@@ -88,8 +91,19 @@ public final class ShardedServices implements KeyspaceStreams {
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,
                     (call, headers) ->
-                        new ShardedWatchCall(call, headers, streams, rules, calls, memory.watches())
-                            .begin())
+                        revisions.isOrdered()
+                            ? new OrderedWatchCall(
+                                    call,
+                                    headers,
+                                    streams,
+                                    rules,
+                                    revisions,
+                                    calls,
+                                    memory.watches())
+                                .begin()
+                            : new ShardedWatchCall(
+                                    call, headers, streams, rules, calls, memory.watches())
+                                .begin())
                 .build(),
             new ShardedLeaseService(rules, calls, keyspaces, streams)
                 .bind(service(LeaseGrpc.SERVICE_NAME)),

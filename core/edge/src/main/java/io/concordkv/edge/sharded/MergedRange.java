@@ -2,6 +2,7 @@ package io.concordkv.edge.sharded;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.edge.memory.AssembledAnswer;
+import io.concordkv.edge.wire.KvRequests;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest.SortOrder;
 import io.concordkv.proto.etcdserverpb.RangeRequest.SortTarget;
@@ -16,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Responds to a range request over several shards, with the limits and sort orders of etcd. The
-/// header has no revision, since each shard has its own.
+/// header has no revision.
 ///
 /// | order | way |
 /// |---|---|
@@ -54,7 +55,7 @@ public final class MergedRange {
 
   /// Blocks, so use it on a virtual thread.
   ///
-  /// @param request has passed [ShardedRules#check(RangeRequest)]
+  /// @param request has passed [ShardedRules#check(RangeRequest)], unless the keyspace is ordered
   public static RangeResponse read(
       ShardRequests requests, List<Long> shards, RangeRequest request, AssembledAnswer memory)
       throws StatusException {
@@ -86,6 +87,7 @@ public final class MergedRange {
         // A compaction between two pages of a shard.
         if (e.getStatus().getCode() == Status.Code.OUT_OF_RANGE
             && revisions.isEmpty()
+            && request.getRevision() <= 0
             && attempt++ < MAX_ATTEMPTS) {
           memory.clear();
         } else {
@@ -101,7 +103,9 @@ public final class MergedRange {
       readAll();
     } else if (byKey && request.getSortOrder() != SortOrder.DESCEND) {
       answer.addAllKvs(scan(request.getLimit()));
-    } else if (request.getSortOrder() == SortOrder.NONE && request.getLimit() > 0) {
+    } else if (request.getSortOrder() == SortOrder.NONE
+        && request.getLimit() > 0
+        && !KvRequests.range(request).filters()) {
       add(scan(request.getLimit() + 1));
     } else {
       add(readAll());
@@ -172,7 +176,6 @@ public final class MergedRange {
         switch (request.getSortTarget()) {
           case KEY, UNRECOGNIZED -> BY_KEY;
           case VERSION -> Comparator.comparingLong(KeyValue::getVersion);
-          // Only for one shard.
           case CREATE -> Comparator.comparingLong(KeyValue::getCreateRevision);
           case MOD -> Comparator.comparingLong(KeyValue::getModRevision);
           case VALUE -> Comparator.comparing(KeyValue::getValue, BY_BYTES);

@@ -52,6 +52,7 @@ public final class RangeChunks {
       ShardRequests requests,
       List<Long> shards,
       RangeRequest request,
+      ResponseHeader header,
       AssembledAnswer memory,
       Sink sink)
       throws StatusException {
@@ -70,10 +71,7 @@ public final class RangeChunks {
         bytes += pair.getSerializedSize();
         left--;
       }
-      chunk
-          .setHeader(ResponseHeader.getDefaultInstance())
-          .setCount(scan.count())
-          .setMore(scan.hasNext());
+      chunk.setHeader(header).setCount(scan.count()).setMore(scan.hasNext());
       sink.send(RangeStreamResponse.newBuilder().setRangeResponse(chunk).build());
     }
   }

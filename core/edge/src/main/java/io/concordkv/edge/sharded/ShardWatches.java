@@ -47,6 +47,10 @@ public final class ShardWatches {
     /// @param position the revision up to which the consumer has all events, with this response
     void accept(WatchResponse response, long position) throws StatusException;
 
+    /// The shard has responded to [ShardWatches#askProgress]. The consumer has all events up to
+    /// `position`.
+    default void advanced(long position) throws StatusException {}
+
     /// The watch continues in `halves`. Returns their consumers, in this order.
     ///
     /// @param position is negative if the watch has not begun, so that each half sends a first
@@ -90,6 +94,9 @@ public final class ShardWatches {
 
   /// Whether a part of a revision has arrived. A watch cannot continue in the middle of it.
   private boolean torn;
+
+  /// Whether a request for progress has no response yet.
+  private boolean askedProgress;
 
   /// Runs the watches of a half on a thread of their own.
   private final Consumer<ShardWatches> starter;
@@ -135,6 +142,15 @@ public final class ShardWatches {
       var cancel = WatchCancelRequest.newBuilder().setWatchId(id);
       stream.send(WatchRequest.newBuilder().setCancelRequest(cancel).build());
     }
+  }
+
+  /// Asks an ordered shard how far its watches have got, unless such a request is open. Returns at
+  /// once.
+  synchronized void askProgress() {
+    if (!askedProgress && stream != null) {
+      stream.send(PROGRESS);
+    }
+    askedProgress = true;
   }
 
   /// Stops the events of `parts`, passes their latest positions to the consumers, and runs `then`.
@@ -242,6 +258,9 @@ public final class ShardWatches {
     stream = next;
     creating.clear();
     watches.values().forEach(this::create);
+    if (askedProgress && next != null) {
+      next.send(PROGRESS);
+    }
   }
 
   /// Returns false if the watches have finished.
@@ -259,8 +278,12 @@ public final class ShardWatches {
     synchronized (this) {
       begun = watches.values().stream().filter(each -> !creating.contains(each)).toList();
       begun.forEach(each -> follow(each, response));
+      askedProgress = false;
     }
     if (!finishing) {
+      for (var watch : begun) {
+        watch.sink.advanced(watch.position);
+      }
       return true;
     }
     for (var watch : begun) {

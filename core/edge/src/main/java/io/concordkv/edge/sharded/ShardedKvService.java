@@ -20,6 +20,8 @@ import io.concordkv.edge.wire.RequestChecks;
 import io.concordkv.edge.wire.RequestLimits;
 import io.concordkv.edge.wire.StreamedRanges;
 import io.concordkv.edge.wire.UsageMessages;
+import io.concordkv.proto.etcdserverpb.CompactionRequest;
+import io.concordkv.proto.etcdserverpb.CompactionResponse;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -28,6 +30,7 @@ import io.concordkv.proto.etcdserverpb.PutResponse;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.RangeStreamResponse;
+import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.v1.BindKeyRequest;
@@ -48,13 +51,15 @@ import io.grpc.StatusException;
 import java.util.List;
 
 /// Reads and writes of a sharded keyspace. A request for one shard passes to that shard, whose
-/// response has its revision. Other requests merge the responses of all their shards.
+/// response has its revision. Other requests merge the responses of all their shards, at one
+/// revision if the keyspace is ordered.
 public final class ShardedKvService {
   private static final String NO_COMPACTION =
       "each shard has revisions of its own. `concord keyspace compact NAME` deletes the history of"
           + " all shards";
 
   private final ShardedRules rules;
+  private final KeyspaceRevisions revisions;
   private final ShardedCalls calls;
   private final RequestLimits limits;
   private final OpenStreams streams;
@@ -62,12 +67,14 @@ public final class ShardedKvService {
 
   public ShardedKvService(
       ShardedRules rules,
+      KeyspaceRevisions revisions,
       ShardedCalls calls,
       RequestLimits limits,
       OpenStreams streams,
       KeyspaceMemory memory) {
     answers = memory.answers();
     this.rules = rules;
+    this.revisions = revisions;
     this.calls = calls;
     this.limits = limits;
     this.streams = streams;
@@ -79,11 +86,7 @@ public final class ShardedKvService {
         .unary(EtcdMethods.PUT, this::put)
         .unary(EtcdMethods.DELETE_RANGE, this::delete)
         .unary(EtcdMethods.TXN, this::txn)
-        .unary(
-            EtcdMethods.COMPACT,
-            (_, _) -> {
-              throw ShardedRules.refusal(NO_COMPACTION);
-            })
+        .unary(EtcdMethods.COMPACT, this::compact)
         .build();
   }
 
@@ -107,9 +110,23 @@ public final class ShardedKvService {
         .to(
             () -> rules.shards(request.getKey(), request.getRangeEnd()),
             (requests, shards, memory) -> {
+              if (revisions.isOrdered()) {
+                return OrderedRequests.range(revisions, requests, shards, request, memory);
+              }
               ShardedRules.check(request);
               return MergedRange.read(requests, shards, request, memory);
             });
+  }
+
+  private void compact(CompactionRequest request, UnaryCall<CompactionResponse> call) {
+    if (!revisions.isOrdered()) {
+      throw ShardedRules.refusal(NO_COMPACTION);
+    }
+    new RoutedCall<>(calls, call, request)
+        .to(
+            rules::all,
+            (requests, shards, memory) ->
+                OrderedRequests.compact(revisions, requests, shards, request, memory));
   }
 
   /// Serves `Inspection/ListKeys`.
@@ -212,7 +229,7 @@ public final class ShardedKvService {
         if (shards.size() > 1 && refusal != null) {
           end(refusal);
           return;
-        } else if (shards.size() > 1) {
+        } else if (shards.size() > 1 && !revisions.isOrdered()) {
           ShardedRules.check(request);
         }
         open();
@@ -250,8 +267,12 @@ public final class ShardedKvService {
     }
 
     private void read(RangeRequest request, List<Long> shards) throws StatusException {
-      if (shards.size() > 1) {
-        RangeChunks.read(requests, shards, request, memory, this::pass);
+      if (shards.size() > 1 && revisions.isOrdered()) {
+        OrderedRequests.stream(revisions, requests, shards, request, memory, this::pass);
+        return;
+      } else if (shards.size() > 1) {
+        RangeChunks.read(
+            requests, shards, request, ResponseHeader.getDefaultInstance(), memory, this::pass);
         return;
       }
       try (var pages = requests.start(shards.getFirst(), KVGrpc.getRangeStreamMethod(), request)) {
