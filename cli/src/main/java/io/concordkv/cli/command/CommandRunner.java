@@ -122,12 +122,21 @@ public final class CommandRunner {
     return ServerErrors.is(refused, ErrorCode.LOGIN_FAILED, ErrorCode.LOGIN_WITHOUT_PASSWORD);
   }
 
+  /// Whether all servers run, and only their TLS handshakes have failed.
+  private static boolean areHandshakeFailures(List<ClientException.Failure> failures) {
+    return failures.stream()
+        .map(ClientException.Failure::reason)
+        .allMatch(reason -> reason.startsWith("the server ") || reason.contains("certificate"));
+  }
+
   private static String text(Exception failure, CommandLine command, String keyspace) {
     var message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
     boolean mayHaveOwnUsers = !keyspace.isEmpty() && !keyspace.equals("default");
     return switch (failure) {
       case ClientException.Unreachable _ when message.contains("has no keyspaces") ->
           message + ". Check --endpoints, and --keyspace or CONCORD_KEYSPACE";
+      case ClientException.Unreachable failed when areHandshakeFailures(failed.failures()) ->
+          message;
       case ClientException.Unreachable _ ->
           message + ". Is the server running? try: concord status --endpoints=...";
       case ClientException.OutcomeUnknown _ -> message + ": " + checkOf(command);

@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
+import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.databind.JsonNode;
 
 /// Reads JSON Lines, an array of objects, objects that take several lines, GeoJSON, and dumps.
@@ -61,7 +62,7 @@ final class JsonRows {
       var _ = LiteralJson.parse(text);
       readValues(file, parser, Layout.DUMP, (_, row) -> receiver.accept(number, row));
     } catch (JacksonException e) {
-      file.refuse(number, "invalid JSON: " + e.getOriginalMessage());
+      file.refuse(number, reason(e));
     }
   }
 
@@ -69,8 +70,15 @@ final class JsonRows {
     try {
       return row(LiteralJson.parse(line));
     } catch (JacksonException e) {
-      throw new RefusedRow("invalid JSON: " + e.getOriginalMessage());
+      throw new RefusedRow(reason(e));
     }
+  }
+
+  /// The parser's message about a limit ends with the name of one of its methods.
+  private static String reason(JacksonException failure) {
+    return failure instanceof StreamConstraintsException
+        ? "JSON beyond a limit: " + failure.getOriginalMessage().replaceAll(", from `.*`", "")
+        : "invalid JSON: " + failure.getOriginalMessage();
   }
 
   /// Whether the file is one FeatureCollection of GeoJSON, or a damaged one.
@@ -104,8 +112,7 @@ final class JsonRows {
     } catch (JacksonException e) {
       throw RowFile.invalid(
           (e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ")
-              + "invalid JSON: "
-              + e.getOriginalMessage());
+              + reason(e));
     }
   }
 

@@ -341,6 +341,13 @@ final class ImportedPairsTest {
   }
 
   @Test
+  void a_number_beyond_the_limit_of_digits_is_refused_in_plain_words() {
+    var refused = run("{'a':1}\n{'a':" + "7".repeat(1200) + "}", "{#}");
+
+    assertThat(refused.err()).contains("line 2: JSON beyond a limit", "(1000)").doesNotContain("`");
+  }
+
+  @Test
   void the_order_of_one_spelling_of_dates_does_not_decide_another() {
     for (var cells :
         List.of(

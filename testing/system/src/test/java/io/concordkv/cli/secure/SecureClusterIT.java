@@ -139,9 +139,11 @@ final class SecureClusterIT {
       assertThat(concord("http://" + bare, all, "get", "a").err())
           .contains("the server speaks TLS, but the URL says http: use https://");
       assertThat(concord(url, List.of(), "get", "a").err())
-          .contains("unknown authority", "give its CA with --cacert");
+          .contains("unknown authority", "give its CA with --cacert")
+          .doesNotContain("Is the server running?");
       assertThat(concord(url, all.subList(0, 1), "get", "a").err())
-          .contains("the server requires a client certificate");
+          .contains("the server requires a client certificate")
+          .doesNotContain("Is the server running?");
       assertThat(
               concord(
                       url.replace("127.0.0.1", "127.0.0.2"),
