@@ -68,9 +68,11 @@ final class ShadowHandler implements BatchHandler<ApplyBatch.Shadow> {
     var changes = changes(batch.command());
     batchStore.load(
         changes,
+        List.of(),
         Long.MAX_VALUE,
         loaded ->
-            ready.accept(rows -> apply(batch, batchStore.apply(changes, loaded, rows), rows)));
+            ready.accept(
+                rows -> apply(batch, batchStore.apply(changes, List.of(), loaded, rows), rows)));
   }
 
   private List<Mutation> changes(ShadowCommand command) {
