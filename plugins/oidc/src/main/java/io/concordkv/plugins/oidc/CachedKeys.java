@@ -59,7 +59,7 @@ final class CachedKeys implements JWKSource<SecurityContext> {
     if (!usable.isEmpty() && now - known.nanos < FRESH_NANOS) {
       return usable;
     }
-    var fetch = fetch(now);
+    var fetch = fetch(known, now);
     try {
       return selector.select(
           usable.isEmpty()
@@ -76,8 +76,9 @@ final class CachedKeys implements JWKSource<SecurityContext> {
     }
   }
 
-  private synchronized Fetch fetch(long now) {
-    if (last.result.isDone() && now - last.previousNanos >= PAUSE_NANOS) {
+  /// @param known what the caller has found in the cache. A fetch may have replaced it since
+  private synchronized Fetch fetch(Fetched known, long now) {
+    if (last.result.isDone() && fetched.equals(known) && now - last.previousNanos >= PAUSE_NANOS) {
       var task =
           new FutureTask<>(() -> {
             var keys = provider.call();
