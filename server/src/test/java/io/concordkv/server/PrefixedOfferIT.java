@@ -8,6 +8,7 @@ import io.concordkv.proto.health.HealthGrpc;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +27,7 @@ final class PrefixedOfferIT {
           HealthGrpc.newBlockingStub(channel)
               .withInterceptors(MetadataUtils.newCaptureMetadataInterceptor(headers, trailers))
               .check(HealthCheckRequest.getDefaultInstance());
-      return headers.get().containsKey(OFFER);
+      return Objects.requireNonNull(headers.get()).containsKey(OFFER);
     } finally {
       channel.shutdownNow();
     }
