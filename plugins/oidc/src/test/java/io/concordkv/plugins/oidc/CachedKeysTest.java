@@ -7,6 +7,7 @@ import com.nimbusds.jose.jwk.JWKMatcher;
 import com.nimbusds.jose.jwk.JWKSelector;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.OctetSequenceKeyGenerator;
+import com.nimbusds.jose.proc.SimpleSecurityContext;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,10 +32,10 @@ final class CachedKeysTest {
               atClock.getAndSet(() -> {}).run();
               return 0;
             });
-    var other = new FutureTask<List<JWK>>(() -> keys.get(any, null));
+    var other = new FutureTask<List<JWK>>(() -> keys.get(any, new SimpleSecurityContext()));
     atClock.set(other);
 
-    assertThat(keys.get(any, null)).containsExactly(key);
+    assertThat(keys.get(any, new SimpleSecurityContext())).containsExactly(key);
 
     assertThat(other.get()).containsExactly(key);
     assertThat(fetches).hasValue(1);
