@@ -91,7 +91,7 @@ public final class KeyspaceChanges {
   }
 
   /// Creates a sharded keyspace with one order of revisions. Only tests may call it: no format
-  /// version has its rows, and it cannot be split or copied.
+  /// version has its rows, and copies and backups do not know its sequencer.
   public void createOrdered(
       String name,
       KeyspaceSettings settings,
